@@ -39,11 +39,16 @@ async def test_fabric_is_founded_upgraded_grown_and_shrunk(tmp_path):
         assert max((await consortium.take_turns(["insurer", *MEMBERS])).values()) <= 4
         assert len(orders.peers) == 4
 
+        with_carrier = consortium.agreed
         document = consortium.edit()
         del document["organizations"][1], document["clusters"][1]
         document["platform"]["channels"][0]["participants"].remove("carrier")
         await consortium.take_turns(allow_destructive=("carrier",))
         assert (len(orders.consenters), "carrierMSP" in orders.members) == (2, False)
+        await consortium.deploy("carrier", with_carrier)
+        assert consortium.list_notices("terms-outdated")[-1] == (
+            "The newer preset of bank, insurer and maker removes carrier, whose nodes then lose access to the ledger."
+        )
 
 
 @pytest.mark.repeated

@@ -8,7 +8,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.network import shipped
 from bevel_tui.network.changes.history import RecordedState
-from bevel_tui.network.consortium.terms import list_differences, read_terms
+from bevel_tui.network.consortium.terms import keep_neighbours_settings, list_differences, read_terms
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Cluster, Network, Organization
@@ -16,7 +16,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.handoff.bundle_export import share_record
 from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 from bevel_tui.records.errors import BevelError, Code
-from tests.consortium.operators import ID, describe_fabric
+from tests.consortium.operators import ID, add_member, describe_fabric
 
 
 def build(document):
@@ -136,3 +136,14 @@ def test_a_folder_is_relative_to_the_preset(tmp_path):
     path = tmp_path / "trade.yaml"
     path.write_text(yaml.safe_dump(describe_fabric() | {"consortium": {"id": ID, "exchange": {"folder": "shared"}}}))
     assert api.load(str(path)).consortium.exchange.folder == str(tmp_path.resolve() / "shared")
+
+
+def test_a_shared_record_keeps_the_users_of_a_neighbour():
+    document = describe_fabric()
+    add_member(document, "insurer", "north", {"peers": 1})
+    own_copy = seen_by(parse(yaml.safe_dump(document)), ["insurer"])
+    for organization in document["organizations"]:
+        organization["fabric"]["users"] = [{"name": "app"}]
+    kept = keep_neighbours_settings(own_copy, parse(yaml.safe_dump(document)))
+    assert [one.name for one in kept.organizations if one.fabric.users] == ["bank"]
+    assert [one.name for one in kept.organizations if one.managed] == ["insurer"]

@@ -11,7 +11,7 @@ import json
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 
 #: the value of each term as text, by a path such as ``organizations.bank.fabric.peers``
@@ -57,6 +57,28 @@ def read_terms(network: Network) -> dict[str, str]:
 def list_own_fields(network: Network) -> tuple[str, ...]:
     """Return the paths of the settings that never leave their operator."""
     return (*_OWN_FIELDS, *network.platform.own_fields)
+
+
+def keep_neighbours_settings(preset: Network, recorded: Network) -> Network:
+    """Return the preset with the recorded own settings of other operators' organizations in this operator's clusters.
+
+    They share one record. If it lost a neighbour's users, for example, the removal of one would not revoke it.
+    """
+    own_clusters = {one.cluster for one in preset.organizations if one.managed}
+    donors = {one.name: one for one in recorded.organizations if one.cluster in own_clusters}
+    prefix = "organizations."
+    paths = [path.removeprefix(prefix) for path in preset.platform.own_fields if path.startswith(prefix)]
+
+    def restore(organization: Organization) -> Organization:
+        if organization.managed or organization.name not in donors:
+            return organization
+        tree, donor = (
+            one.model_dump(mode="json", by_alias=True, exclude_unset=True)
+            for one in (organization, donors[organization.name])
+        )
+        return Organization.model_validate(replace_fields(tree, donor, ("subject", *paths)))
+
+    return preset.model_copy(update={"organizations": tuple(map(restore, preset.organizations))})
 
 
 def replace_fields(tree: Any, donor: Any, paths: Iterable[str]) -> Any:

@@ -56,7 +56,7 @@ def add_agreement(proposal: DraftProposal) -> DraftProposal:
         _require_keys(proposal, reports)
         if terms != recorded:
             _refuse_edit(agreement, reports)
-    return replace(proposal, agreement=agreement).add_notices((*reports.rejections, *_report_terms(agreement)))
+    return replace(proposal, agreement=agreement).add_notices((*reports.rejections, *_report_terms(agreement, network)))
 
 
 def _require_keys(proposal: DraftProposal, reports: BundleReports) -> None:
@@ -145,13 +145,17 @@ def find_preset_wait(agreement: Agreement) -> OperatorWait | None:
     return OperatorWait(organizations=tuple(sorted(rivals)), subject=subject, source="preset")
 
 
-def _report_terms(agreement: Agreement) -> Iterator[Notice]:
+def _report_terms(agreement: Agreement, network: Network) -> Iterator[Notice]:
     if agreement.earlier:
         yield Notice(text=f"Not yet on this preset: {join_names(list(agreement.earlier))}.", code="terms-earlier")
     if agreement.later or agreement.differing:
         error = describe_disagreement(agreement)
         text = f"{error.message} This run only looks after your own nodes, and signs nothing."
         yield Notice(level="warning", text=text, code=str(error.code))
+    for name in managed_organizations(network):
+        if removers := [other for other, revision in agreement.later.items() if not revision.has_member(name)]:
+            text = f"The newer preset of {join_names(removers)} removes {name}, whose nodes then lose access to the ledger."
+            yield Notice(level="warning", text=text, code=str(Code.TERMS_OUTDATED))
 
 
 def add_shared_histories(proposal: DraftProposal, recorded_state: Facts) -> Facts:

@@ -14,6 +14,7 @@ from bevel_tui.network.changes.change_rules import allow_in_new_ledger, list_eff
 from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.changes.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.changes.rpc_effects import list_rpc_effects
+from bevel_tui.network.consortium.terms import keep_neighbours_settings
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
@@ -85,6 +86,8 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
         if command.goal.runs_preset:
             hooks = platform(recorded_state.founding.platform.type).history_hooks()
             preset = hooks.keep_versions(recorded_state, preset)
+            if preset.consortium is not None:
+                preset = keep_neighbours_settings(preset, recorded_state.applied)
     elif is_chain_id_omitted(preset):
         preset = fill_chain_id(preset, find_genesis_chain_id(preset, running))
     network, plan = _plan_provisionally(preset, recorded_state, running, command)
