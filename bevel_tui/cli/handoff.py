@@ -54,15 +54,16 @@ def create_key(preset: str | None, rotate: bool, replace: bool, kubeconfig: str 
     change: KeyChange = "rotate" if rotate else "replace" if replace else "create"
     keys = asyncio.run(api.create_signing_keys(network, change, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
     if network.consortium is None and network.organizations[0].managed:
-        _write_lines("consortium:", f"  id: {uuid.uuid4()}")
+        _write_lines("consortium:", f"  id: {uuid.uuid4()}  # random; any one will do, if all copies have the same")
     _write_lines("organizations:")
     for key in keys:
         _write_lines(f"  - name: {key.organization}", f"    signing_key: {key.public_key}")
     for key in keys:
         verb = "Created" if key.is_new else "Found"
-        print_text(f"{verb} the signing key of {key.organization} in its cluster. Its backups contain it.", err=True)
+        print_text(f"{verb} the signing key of {key.organization} in its cluster.", err=True)
     if not all(key.is_agreed for key in keys):
-        print_text("Add these lines to the preset, and agree on it over a channel that you trust.", err=True)
+        print_text("Add these fields to the preset, and agree on it over a channel that you trust.", err=True)
+        print_text("Take a backup after you have deployed it, so that you can restore the key.", err=True)
     elif rotate:
         print_text(f"Take a new backup. The other operators accept the key after: {DEPLOY.spell()}", err=True)
 

@@ -123,7 +123,8 @@ def _explain_failures(network: Network, failures: Mapping[str, BevelError], *, i
     gone = [
         name for name, failure in failures.items() if failure.code in {Code.CONTEXT_UNKNOWN, Code.CLUSTER_UNREACHABLE}
     ]
-    if gone and is_deployed:
+    may_be_foreign = network.consortium is not None and all(one.managed for one in network.organizations)
+    if gone and is_deployed and not may_be_foreign:
         advice = f" Only if {join_names(gone)} no longer exists: " + _advise_on_lost_clusters(network, gone)
         error.set_advice(error.advice + advice)
     return error

@@ -47,7 +47,9 @@ class PlannedChanges:
     def stored_edits(self) -> list[str]:
         """The edited fields that later commands read from the stored preset. They matter even if no step changes."""
         applied = self.facts.applied if self.facts else self.network
-        return [name for name in ("access", "ignore_drift") if getattr(applied, name) != getattr(self.network, name)]
+        sections = ("access", "ignore_drift", "consortium")
+        edited = [name for name in sections if getattr(applied, name) != getattr(self.network, name)]
+        return [*edited, "signing_key"] if _list_signing_keys(applied) != _list_signing_keys(self.network) else edited
 
     def _list_edits(self, former: Network) -> list[ChangedField]:
         if former == self.network:
@@ -70,6 +72,10 @@ class PlannedChanges:
             if step.id in self.step_ids and not (is_final or isinstance(step, AddressStep | CheckStep | HandoffStep)):
                 changed.append(step)
         return changed
+
+
+def _list_signing_keys(network: Network) -> dict[str, str]:
+    return {one.name: one.signing_key for one in network.organizations if one.signing_key}
 
 
 def has_changed(previous: Step, step: Step) -> bool:

@@ -81,7 +81,9 @@ def list_first_options(path: str) -> list[str]:
     ("command", "options"),
     [
         pytest.param("status", ["--preset", "--output"], id="status"),
-        pytest.param("deploy", ["--preset", "--sandbox", "--local", "--timeout", "--yes", "--output"], id="deploy"),
+        pytest.param(
+            "deploy", ["--preset", "--sandbox", "--local", "--timeout", "--wait", "--yes", "--output"], id="deploy"
+        ),
     ],
 )
 def test_help_lists_the_most_common_options_first(command: str, options: list[str]) -> None:

@@ -1,9 +1,11 @@
 """Operators whose presets differ: in their own settings, by being earlier or later, or by competing edits."""
 
 import copy
+import re
 
 import pytest
 
+from bevel_tui import api
 from bevel_tui.records.errors import Code
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
 from tests.virtual_clock import in_virtual_time
@@ -31,6 +33,7 @@ async def test_an_operator_is_left_behind_and_catches_up_after_skipping_a_preset
         platform = consortium.edit()["platform"]
         platform["chaincodes"][0]["channel"] = "orders"
         platform["channels"].append({"name": "finance", "participants": ["maker", "carrier"]})
+        assert list(map(str, (await consortium.deploy("maker")).waits)) == ["carrier (deployment of the new preset)"]
         await consortium.take_turns(MEMBERS[:2])
         assert consortium.list_notices("terms-earlier") == ["Not yet on this preset: bank."]
         consortium.edit()["platform"]["channels"][1]["participants"].append("bank")
@@ -72,8 +75,15 @@ async def test_two_edits_are_a_disagreement_until_one_is_chosen(tmp_path):
         assert list_waits(await consortium.deploy("carrier", first)) == {(("maker",), "preset")}
         assert consortium.list_pods() == pods
 
+        preview = await api.preview(consortium.load("carrier", first), consortium.build_options())
+        assert any(note.startswith("Your preset is older than the one that maker deployed.") for note in preview.notes)
+
+        (consent,) = re.findall(r"--allow-destructive (\S+)", refusal.remedy)
         consortium.agreed = makers
         assert max((await consortium.take_turns(MEMBERS[1::-1])).values()) <= 2
+        makers["organizations"][0]["besu"]["members"] = 2
+        await consortium.deploy("maker", makers)
+        assert (await consortium.deploy("carrier", carriers, allow_destructive=(consent,))).code == Code.TERMS_DIFFER
 
 
 @pytest.mark.repeated

@@ -10,6 +10,7 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import SIGNING_KEY_SECRET
 from bevel_tui.records.steps import ObjectRef
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
+from tests.faults.besu_scenarios import delete_namespaces
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(1200)
@@ -62,6 +63,13 @@ async def test_keys_are_rotated_restored_and_replaced(tmp_path):
         consortium.keys = replaced
         await consortium.take_turns(PAIR[::-1])
         assert consortium.list_notices("bundle-rejected") == []
+        stored = await api.read_deployed(consortium.load("carrier"), kubeconfig=kubeconfig)
+        assert {one.name: one.signing_key for one in stored.organizations} == replaced
+
+        async with await KubeClient.connect("own-west", kubeconfig) as client:
+            await delete_namespaces(client, "carrier-bes", "bevel-tui")
+        await consortium.create_key("carrier")
+        assert (await consortium.deploy("carrier")).code == Code.SIGNING_KEY  # the ledger knows its earlier self
 
 
 @pytest.mark.repeated
@@ -94,6 +102,8 @@ async def test_a_running_network_starts_to_use_an_exchange_without_a_restart(tmp
             assert (await consortium.deploy(name)).outcome == "ok"
             assert (consortium.list_applied(), consortium.locate_bundle(name).exists()) == ([], True)
         assert consortium.list_pods() == pods
+        stored = await api.read_deployed(consortium.load("maker"), kubeconfig=str(consortium.sandbox.kubeconfig))
+        assert stored.has_exchange
 
 
 @pytest.mark.repeated

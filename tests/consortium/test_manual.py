@@ -46,6 +46,13 @@ async def test_two_operators_follow_the_manual(tmp_path, monkeypatch):
             turns = [[(await shell.run(line)).code for line in list_lines("bevel-tui deploy")] for _ in range(3)]
             assert (turns[0], turns[2]) == ([8, 8], [0, 0]), "\n".join(map(str, shell.log))
 
+            forgetful = await shell.run("bevel-tui deploy trade.yaml --context east=maker-prod --yes")
+            assert (forgetful.code, "--as" in forgetful.output, "--forget-cluster" in forgetful.output) == (
+                3,
+                True,
+                False,
+            )
+
 
 @pytest.mark.parametrize(("exit_code", "expected"), [(0, 0), (8, 0), (5, 5)])
 def test_the_pipeline_only_fails_if_its_own_part_does(tmp_path, exit_code, expected):

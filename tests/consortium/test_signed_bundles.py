@@ -17,7 +17,7 @@ from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.operations.deploy.handoff.bundle_content import Signer
+from bevel_tui.operations.deploy.handoff.bundle_content import BundleSigner
 from bevel_tui.operations.deploy.handoff.bundle_export import share_record
 from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 from bevel_tui.records.steps import HandoffStep, ObjectRef
@@ -58,7 +58,7 @@ class Receiver:
         bundle = Bundle.model_validate(
             content | {"created": START + timedelta(seconds=seconds), "items": items} | fields
         )
-        signer = Signer(
+        signer = BundleSigner(
             consortium, TermsRevision(number=number, terms={"founder": "maker"}), {sender: key or self.keys[sender]}
         )
         return signer.sign(bundle)

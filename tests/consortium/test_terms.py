@@ -8,11 +8,13 @@ import yaml
 from bevel_tui import api
 from bevel_tui.network import shipped
 from bevel_tui.network.changes.history import RecordedState
+from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.consortium.terms import keep_neighbours_settings, list_differences, read_terms
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Cluster, Network, Organization
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.network.rules.organizations import check_unique_organizations
 from bevel_tui.operations.deploy.handoff.bundle_export import share_record
 from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 from bevel_tui.records.errors import BevelError, Code
@@ -147,3 +149,11 @@ def test_a_shared_record_keeps_the_users_of_a_neighbour():
     kept = keep_neighbours_settings(own_copy, parse(yaml.safe_dump(document)))
     assert [one.name for one in kept.organizations if one.fabric.users] == ["bank"]
     assert [one.name for one in kept.organizations if one.managed] == ["insurer"]
+
+
+def test_two_organizations_cannot_have_the_same_key():
+    document = describe_fabric() | {"consortium": {"id": ID}}
+    document["organizations"][0]["signing_key"] = SigningKey.generate().public_keys[-1]
+    document["organizations"][1]["signing_key"] = document["organizations"][0]["signing_key"]
+    (problem,) = check_unique_organizations(Network.model_validate(document))
+    assert (problem.code, problem.path) == ("organization-duplicate", ("organizations", 1, "signing_key"))

@@ -13,7 +13,7 @@ from pathlib import Path
 from bevel_tui.clusters.exchange.git_repository import GitRepository
 from bevel_tui.clusters.exchange.place import Files, Place
 from bevel_tui.clusters.exchange.shared_folder import SharedFolder
-from bevel_tui.clusters.exchange.verify_bundle import verify_bundle
+from bevel_tui.clusters.exchange.verify_bundle import is_signed_with_other_key, verify_bundle
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, dump, parse_bundle
@@ -63,6 +63,7 @@ class Inbox:
         self._polled_at = float("-inf")
         self._files: dict[str, bytes | None] = {}
         self._accepted: dict[str, Bundle] = {}
+        self._rekeyed: set[str] = set()
         self.is_read = False
         self.received = ReceivedContent()
         #: the whole bundle that each of this operator's organizations has in the exchange, if it is valid
@@ -96,7 +97,9 @@ class Inbox:
         """Return what the rules need to know."""
         await self.read()
         reports = self.received.summarize(founder(self._network).name)
-        return reports._replace(rejections=tuple(self.rejections), exchange_failure=self.failure)
+        return reports._replace(
+            rejections=tuple(self.rejections), exchange_failure=self.failure, rekeyed=frozenset(self._rekeyed)
+        )
 
     async def store(self, change: Callable[[ReceivedContent], None] = lambda content: None) -> None:
         """Keep the bundles from the exchange in every cluster, and apply `change` there too. Raises BevelError."""
@@ -167,8 +170,12 @@ class Inbox:
         bundle = parse_bundle(content, "The file")
         if bundle.senders != (sender,):
             raise bundle_error(f"The file is not the bundle of {sender}")
+        is_own = sender in managed_organizations(self._network)
+        if is_own and is_signed_with_other_key(self._network, bundle):
+            self._rekeyed.add(sender)
+            raise bundle_error(f"The file is signed with a key that is no longer that of {sender}")
         accepted = verify_bundle(self._network, bundle, self.received, self._allowed)
-        if sender in managed_organizations(self._network):
+        if is_own:
             self.published[sender] = bundle
         self._accepted[sender] = accepted
         self.received.add(accepted)

@@ -54,6 +54,13 @@ def verify_bundle(network: Network, bundle: Bundle, received: ReceivedContent, a
     return content
 
 
+def is_signed_with_other_key(network: Network, bundle: Bundle) -> bool:
+    """Return whether a bundle claims to be for this ledger, and from a key that the preset does not have."""
+    keys = {organization.name: organization.signing_key for organization in network.organizations}
+    is_ours = network.consortium is not None and bundle.consortium == network.consortium.id
+    return is_ours and any(keys.get(name) not in signature.keys for name, signature in bundle.signatures.items())
+
+
 def _reject(reason: str, remedy: str = _ASK_FOR_BUNDLE) -> BevelError:
     return bundle_error(f"The bundle is rejected, because {reason}", remedy=remedy)
 

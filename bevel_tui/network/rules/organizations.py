@@ -29,8 +29,8 @@ RESERVED_NAMESPACES = {
 
 
 def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
-    """Check that organization names are unique, because they appear in MSP IDs, releases, hostnames and exchanged
-    files.
+    """Check that organization names and signing keys are unique. The names appear in MSP IDs, releases, hostnames and
+    exchanged files.
     """
     earlier_names: set[str] = set()
     for i, organization in enumerate(network.organizations):
@@ -41,6 +41,13 @@ def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
                 f"two organizations are named {organization.name}; rename one",
             )
         earlier_names.add(organization.name)
+        twins = [one.name for one in network.organizations[:i] if one.signing_key == organization.signing_key]
+        if organization.signing_key and twins:
+            yield error(
+                "organization-duplicate",
+                ("organizations", i, "signing_key"),
+                f"{twins[0]} has the same key; each operator prints its own with `bevel-tui handoff key`",
+            )
 
 
 def check_clusters(network: Network) -> Iterator[PresetProblem]:

@@ -19,6 +19,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.open_items import OpenItem
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.text.manual_links import link_citations
 
 _HEAD = """\
@@ -57,6 +58,7 @@ def document() -> str:
         events.DnsChange,
         events.EndpointSummary,
         OpenItem,
+        OperatorWait,
         CheckResult,
         Finding,
     ):

@@ -52,10 +52,10 @@ from bevel_tui.operations.deploy.run.network_records import (
 )
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.consortium import describe_disagreement, find_preset_wait
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.identity.consortium import describe_disagreement, find_preset_wait
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.recovery.empty_starts import list_emptied_clusters
 from bevel_tui.plan.decide.steps.pinned_images import forget_pins

@@ -38,6 +38,7 @@ from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gate.destructive_changes import describe_loss, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
+from bevel_tui.plan.decide.identity import consortium
 from bevel_tui.plan.decide.identity.choose_identity import describe_ledger
 from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
@@ -345,7 +346,7 @@ async def preview_deployment(
         tuple(changes),
         (
             *list_version_notes(proposal.network),
-            *(n.text for n in proposal.notices if n.code in noted),
+            *(n.text for n in proposal.notices if n.code in (*noted, *consortium.NOTICE_CODES)),
         ),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),

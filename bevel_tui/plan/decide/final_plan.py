@@ -19,7 +19,6 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
-from bevel_tui.plan.decide import consortium
 from bevel_tui.plan.decide.absence.absent_steps import defer_removals, plan_present_steps
 from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
 from bevel_tui.plan.decide.attendance import find_attendance, refuse_forgotten_clusters
@@ -28,6 +27,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_ne
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.gateways.sandbox_ranges import fill_sandbox_ranges
+from bevel_tui.plan.decide.identity import consortium
 from bevel_tui.plan.decide.keys import lost_keys
 from bevel_tui.plan.decide.last_deployment import find_last_deployment
 from bevel_tui.plan.decide.ledger_lists import keeps_ledger

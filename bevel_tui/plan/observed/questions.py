@@ -44,6 +44,8 @@ class BundleReports(NamedTuple):
     #: a warning for each file in the exchange that does not count
     rejections: tuple[Notice, ...] = ()
     exchange_failure: BevelError | None = None
+    #: this operator's organizations whose file in the exchange is signed with a key that the preset does not have
+    rekeyed: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

@@ -92,7 +92,7 @@ def build_bundle(network: Network, needed: NeededMaterial, ready: ReadyMaterial,
 
 
 @dataclass(frozen=True, slots=True)
-class Signer:
+class BundleSigner:
     """Signs bundles in the name of organizations that have deployed `revision`."""
 
     consortium: str

@@ -30,7 +30,7 @@ from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.handoff.bundle_content import NeededMaterial, ReadyMaterial, Signer, build_bundle
+from bevel_tui.operations.deploy.handoff.bundle_content import BundleSigner, NeededMaterial, ReadyMaterial, build_bundle
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
@@ -132,7 +132,9 @@ async def _sign_as_deployed(
     if newest is None or newest.revision is None or newest.revision.digest != bundle.plan:
         message = "You have not deployed this preset yet."
         raise BevelError(Code.HANDOFF_EMPTY, message, remedy=advise("Deploy it first: ", DEPLOY))
-    signer = Signer(str(newest.consortium), newest.revision, await read_signing_keys(network, clusters, bundle.senders))
+    signer = BundleSigner(
+        str(newest.consortium), newest.revision, await read_signing_keys(network, clusters, bundle.senders)
+    )
     return signer.sign(bundle, after=newest.created)
 
 

@@ -14,7 +14,7 @@ from collections.abc import Collection
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.bundle_file import Bundle
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
-from bevel_tui.operations.deploy.handoff.bundle_content import NeededMaterial, ReadyMaterial, Signer, build_bundle
+from bevel_tui.operations.deploy.handoff.bundle_content import BundleSigner, NeededMaterial, ReadyMaterial, build_bundle
 from bevel_tui.operations.deploy.handoff.bundle_export import read_addresses, read_item, read_signing_keys, share_record
 from bevel_tui.operations.deploy.handoff.export_rounds import list_new_material, list_rounds
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -48,7 +48,7 @@ class Outbox:
         )
         self._needed = {name: NeededMaterial.find(network, ctx.plan, [name], others) for name in senders}
         self._ready = ReadyMaterial()
-        self._signer: Signer | None = None
+        self._signer: BundleSigner | None = None
         self._rounds: list[tuple[str, frozenset[str]]] = []
         self._recorded_waits: tuple[OperatorWait, ...] | None = None
         self._is_open = False
@@ -62,7 +62,7 @@ class Outbox:
         await self._inbox.read()
         if network.consortium is not None and proposal.agreement is not None:
             keys = await read_signing_keys(network, self._ctx.clusters, self._needed)
-            self._signer = Signer(network.consortium.id, proposal.agreement.own, keys)
+            self._signer = BundleSigner(network.consortium.id, proposal.agreement.own, keys)
         new_material = {} if network.has_exchange else list_new_material(proposal, self._inbox.received.unexported)
 
         def note_material(content: ReceivedContent) -> None:

@@ -15,7 +15,7 @@ from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
-from bevel_tui.plan.decide.consortium import find_preset_wait
+from bevel_tui.plan.decide.identity.consortium import find_preset_wait
 from bevel_tui.plan.ownership import describe_awaited, senders
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.ledger_questions import LedgerQuestion

@@ -26,8 +26,8 @@ from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.consortium import find_preset_wait
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.identity.consortium import explain_wait
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
@@ -206,9 +206,8 @@ class RunContext:
 
     def await_operators(self, step: Step, wait: OperatorWait) -> Result | None:
         """Report that a step needs other operators. Return its result if the run leaves it for later."""
-        preset_wait = find_preset_wait(self.proposal.agreement) if self.proposal.agreement else None
-        if preset_wait and set(wait.organizations) <= set(preset_wait.organizations):
-            wait = preset_wait  # they will never act on this preset
+        if self.proposal.agreement is not None:
+            wait = explain_wait(self.proposal.agreement, wait)
         self.progress.waits[step.id] = wait
         if not self.options.waits_for_others or wait.source == "preset":
             return Result("skipped", f"waits for {wait}", code=OPERATOR_AWAITED)

@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.commands import next_command, retry_command
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import BUNDLE_REJECTED, Notice
 from bevel_tui.records.labels import SIGNING_KEY_SECRET
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.operator_waits import OperatorWait
@@ -33,8 +33,9 @@ from bevel_tui.text.printable import printable
 
 Facts = TypeVar("Facts", bound=PermanentFacts)
 
-#: prefix of the ``--allow-destructive`` value that overrules an organization's terms
-TERMS = "terms/"
+TERMS_EARLIER = "terms-earlier"
+#: the codes of the notices about the other operators' presets and bundles
+NOTICE_CODES = (TERMS_EARLIER, str(Code.TERMS_OUTDATED), str(Code.TERMS_DIFFER), BUNDLE_REJECTED)
 _MOST_DIFFERENCES = 5
 
 
@@ -49,7 +50,7 @@ def add_agreement(proposal: DraftProposal) -> DraftProposal:
     recorded = read_terms(parse_inventory(network.name, inventory[NETWORK_KEY])) if NETWORK_KEY in inventory else None
     terms = read_terms(network)
     published = {name: sender.revision for name, sender in reports.senders.items()}
-    overruled = [name.removeprefix(TERMS) for name in command.allowed if name.startswith(TERMS)]
+    overruled = [name for name, revision in published.items() if _name_consent(name, revision) in command.allowed]
     agreement = compare_terms(terms, recorded, managed_organizations(network), published, overruled)
     agreement = replace(agreement, is_unconfirmed=reports.exchange_failure is not None)
     if not command.only_repairs:
@@ -59,15 +60,22 @@ def add_agreement(proposal: DraftProposal) -> DraftProposal:
     return replace(proposal, agreement=agreement).add_notices((*reports.rejections, *_report_terms(agreement, network)))
 
 
+def _name_consent(organization: str, revision: TermsRevision) -> str:
+    """Return the value that overrules these terms. It has their digest, so that a repeated command spares later ones."""
+    return f"terms/{organization}/{revision.digest[:8]}"
+
+
 def _require_keys(proposal: DraftProposal, reports: BundleReports) -> None:
     network = proposal.network
     for organization in filter(lambda one: proposal.attendance.is_present(one.name), proposal.own_organizations):
         _require_own_key(proposal, organization, reports)
-        if organization.name in reports.senders and not proposal.running.has_records:
+        has_deployed = organization.name in reports.senders or organization.name in reports.rekeyed
+        if has_deployed and not proposal.running.has_records:
             raise BevelError(
                 Code.SIGNING_KEY,
                 f"{organization.name} has deployed with this consortium ID before, but its cluster has no record of that.",
-                remedy="Restore a backup. For a new ledger, agree on a new consortium.id with the other operators.",
+                remedy="Restore a backup. For a new ledger, agree on a new consortium.id with the other operators. If they "
+                "have removed you and are admitting you again with a new key, delete your file in the exchange.",
             )
     if keyless := [one.name for one in network.organizations if one.signing_key is None]:
         raise BevelError(
@@ -84,7 +92,8 @@ def _require_own_key(proposal: DraftProposal, organization: Organization, report
     create = next_command("handoff key")
     if key is None:
         remedy = advise(
-            "Restore a backup if it had one. Otherwise, create a key and agree on it with the others: ", create
+            "Check the context, and restore a backup if it had one. Otherwise, create a key and agree on it with the others: ",
+            create,
         )
         raise BevelError(
             Code.SIGNING_KEY, f"{name} has no signing key in cluster {organization.cluster}.", remedy=remedy
@@ -113,7 +122,8 @@ def describe_disagreement(agreement: Agreement) -> BevelError:
     """Return the error for an operator whom others have left behind, or have contradicted."""
     rivals = agreement.differing or agreement.later
     names = join_names(list(rivals))
-    flags = " ".join(f"--allow-destructive {TERMS}{name}" for name in (*agreement.differing, *agreement.later))
+    consents = (_name_consent(*rival) for rival in {**agreement.differing, **agreement.later}.items())
+    flags = " ".join(f"--allow-destructive {consent}" for consent in consents)
     overrule = f"\nOnly if they have agreed that yours replaces theirs, add: {flags}"
     details = tuple(_describe_differences(agreement.own, rivals))
     if agreement.differing:
@@ -145,9 +155,19 @@ def find_preset_wait(agreement: Agreement) -> OperatorWait | None:
     return OperatorWait(organizations=tuple(sorted(rivals)), subject=subject, source="preset")
 
 
+def explain_wait(agreement: Agreement, wait: OperatorWait) -> OperatorWait:
+    """Return the wait in terms of presets, if that is what keeps the awaited operators from acting."""
+    preset_wait = find_preset_wait(agreement)
+    if preset_wait is not None and set(wait.organizations) <= set(preset_wait.organizations):
+        return preset_wait
+    if wait.source == "bundle" and set(wait.organizations) <= agreement.earlier.keys():
+        return wait.model_copy(update={"subject": "deployment of the new preset"})
+    return wait
+
+
 def _report_terms(agreement: Agreement, network: Network) -> Iterator[Notice]:
     if agreement.earlier:
-        yield Notice(text=f"Not yet on this preset: {join_names(list(agreement.earlier))}.", code="terms-earlier")
+        yield Notice(text=f"Not yet on this preset: {join_names(list(agreement.earlier))}.", code=TERMS_EARLIER)
     if agreement.later or agreement.differing:
         error = describe_disagreement(agreement)
         text = f"{error.message} This run only looks after your own nodes, and signs nothing."
