@@ -28,7 +28,8 @@ async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
     """
     command = replace(run.command, scope="plan")
     readers = dict(list_readers(run.clusters, run.options, run.backends))
-    readers[ImportedBundles] = lambda _question: run.tools.inbox.summarize()
+    if command.goal.runs_preset:  # like the first decision, which has also read the exchange
+        readers[ImportedBundles] = lambda _question: run.tools.inbox.summarize()
     fresh = decide(run.preset, await observe(run.preset, run.clusters, command, readers), command)
     run.proposal = merge_decisions(run.proposal, fresh, locked)
 
