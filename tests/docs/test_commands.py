@@ -58,6 +58,7 @@ NOT_HERE = {
     r"(\.venv/bin/)?python tools/regenerate\.py": "for contributors; writes to the clone",
     r"kubectl .* configmap outage |bevel-tui status fabric-three": "three clusters: tests/faults/test_cluster_outages.py",
     r"git (diff|pull)": "needs a Git clone",
+    r"bevel-tui .*trade\.yaml --as ": "separate operators: tests/consortium follows the page, and carries bundles by hand",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
         "minutes for all platforms: tests/control_plane/test_presets.py deploys each platform, "
