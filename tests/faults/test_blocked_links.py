@@ -352,7 +352,7 @@ def test_links_to_another_operator_are_tested_but_hold_nothing(tmp_path):
             user.edit_preset(access="public")  # with an allowlist, alpha would wait for beta's bundle
             first = await user.deploy("--yes --as alpha")
             await set_pod_faults(user, "west", paths=f"{EAST_GATEWAY}:* timeout")
-            second = await user.deploy("--yes --as beta --timeout 25s")
+            second = await user.deploy("--yes --as beta --wait --timeout 25s")
             await set_pod_faults(user, "east", paths="127.101.2.*:* timeout")
             return first, second, await user.run("check --as alpha -o json")
 
