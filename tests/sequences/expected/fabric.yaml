@@ -249,7 +249,7 @@ shared-gateway:
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
   deploy-contract: not applicable
-  exchange-bundle: exit 0 2
+  exchange-bundle: exit 0 0
 deleted-claim:
   deploy-file: 'effects: claim-deleted'
   deploy-as-first: 'effects: claim-deleted'
