@@ -95,6 +95,10 @@ UPDATES = (("dns", {"mode": "rfc2136", "rfc2136": {"server": "192.0.2.1", "key_n
 CONTROLLER = (("dns", {"mode": "external-dns", "external_dns": {"provider": "aws"}}),)
 PROVISIONER = (("clusters.0.storage", {"provisioner": "disk.example.test"}),)
 IGNORED = (("ignore_drift", [{"kind": "StatefulSet", "field": "spec.replicas"}]),)
+CONSORTIUM = {"id": "0b9f3c52-7d41-4e8a-9c16-5a2e7f80d3b4"}
+AGREED = (("consortium", CONSORTIUM),)
+EXCHANGED = (("consortium", {**CONSORTIUM, "exchange": {"git": "git@git.example.test:first.git"}}),)
+SIGNING_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEeDRwfnhba7t1wr72FM16r4pxjBo4ggWtaAnluSKFY9"
 TOLERATION = (("placement.tolerations", [{"key": "ledger"}]),)
 
 
@@ -125,6 +129,11 @@ IMAGES = ("docker.io/hyperledger/besu", "docker.io/hyperledger/fabric-peer")
 #: no ledger reads these fields, so one ledger tries them for both
 SURROUNDINGS = [
     Case("clusters.2", {"name": "south", "context": "c-south", "domain": "south.example.test"}, RUN_ONLY),
+    Case("consortium.id", "1c0a4d63-8e52-4f9b-8d27-6b3f8091e4c5", RUN_ONLY, given=AGREED),
+    Case("consortium.exchange.folder", "/mnt/trade", RUN_ONLY, given=AGREED),
+    Case("consortium.exchange.git", "git@git.example.test:second.git", RUN_ONLY, given=EXCHANGED),
+    Case("consortium.exchange.branch", "bundles", RUN_ONLY, given=EXCHANGED),
+    Case("organizations.0.signing_key", SIGNING_KEY, RUN_ONLY, given=AGREED),
     Case("clusters.0.context", "renamed", RUN_ONLY),
     Case("clusters.0.kubeconfig", "other.yaml", RUN_ONLY),
     Case("clusters.0.existing_gateway.namespace", "front", TakesEffect("Step", "front"), given=EXISTING),
