@@ -59,6 +59,7 @@ PATTERNS: dict[str, str] = {
     **_SHOWN,
     r"^[a-z]([a-z0-9-]*[a-z0-9])?$": _WORD,
     r"^[A-Za-z_][A-Za-z0-9_]*$": "must be the name of an environment variable (letters, digits, underscores)",
+    r"^[A-Za-z0-9]+([._/-][A-Za-z0-9]+)*$": "must be the name of a Git branch, such as bevel-tui",
     r"^https?://": "must be a URL that starts with https:// or http://",
     pods.MIRROR_PATTERN: "must be a registry with an optional path, such as registry.example.com/ledger (no scheme, no trailing slash)",
     pods.IMAGE_PATTERN: "must be an image such as ghcr.io/example/server:1.0",

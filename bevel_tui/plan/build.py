@@ -28,7 +28,6 @@ from bevel_tui.plan.route_chart import replace_chart_routes
 from bevel_tui.plan.step_queries import list_founder_ids, select_releases
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
-from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.secret_logs import keep_secrets_out_of_logs
 from bevel_tui.platforms.common.step_ids import (
@@ -257,15 +256,14 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
 
     A check depends on all steps of its cluster, including DNS. It does not wait for other clusters, because a probe
     connects to one component at a time, and each component responds as soon as its release is ready. The exception is
-    the allowlist of a founder that has another operator, because new nodes get no blocks until they are on it,
-    and what `Checks.list_awaited_ids` names. Operators who share a cluster each check their own nodes.
+    what `VisibleSteps.list_awaited_ids` names. Operators who share a cluster each check their own nodes.
     """
     # an outgoing handoff only affects the cluster that receives it
     local_steps = [step for step in steps if not isinstance(step, HandoffStep)]
     own_clusters = list_own_clusters(network)
-    awaited_ids = _list_awaited_admissions(network, local_steps)
-    if not all(organization.managed for organization in network.organizations):
-        awaited_ids += platform(network.platform.type).checks().list_awaited_ids(network, local_steps)
+    has_others = not all(organization.managed for organization in network.organizations)
+    visible_steps = platform(network.platform.type).visible_steps() if has_others else None
+    awaited_ids = () if visible_steps is None else visible_steps.list_awaited_ids(network, local_steps)
     neighbours = {one.name for one in network.organizations if not one.managed and one.cluster in own_clusters}
     local_steps = [step for step in local_steps if step.organization not in neighbours]
     endpoints = {
@@ -284,15 +282,6 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
         for cluster in network.clusters
         if endpoints[cluster.name]
     ]
-
-
-def _list_awaited_admissions(network: Network, steps: Iterable[Step]) -> list[str]:
-    """Return the IDs of the steps in which another operator lets our nodes connect to the founder's."""
-    first = founder(network)
-    module = None if first.managed or network.platform.joins_chain else platform(network.platform.type).peer_lists()
-    if module is None:
-        return []
-    return [step.id for step in select_releases(steps) if step.organization == first.name and module.is_admission(step)]
 
 
 def _list_last_ids(steps: Iterable[Step], cluster: str, other_ids: Iterable[str]) -> tuple[str, ...]:

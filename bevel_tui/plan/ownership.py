@@ -135,12 +135,13 @@ def list_owed_steps(network: Network, steps: Sequence[Step]) -> dict[str, frozen
     for step in steps:
         for need in () if step.managed else ours.keys() & _list_direct_needs(step):
             waiting[need] = waiting.get(need, frozenset()).union(senders(network, step))
-    return {step.id: waiting[step.id] for step in steps if step.id in waiting and needs_report(network, steps, step)}
+    return {step.id: waiting[step.id] for step in steps if step.id in waiting and needs_report(network, step)}
 
 
-def needs_report(network: Network, steps: Sequence[Step], step: Step) -> bool:
+def needs_report(network: Network, step: Step) -> bool:
     """Return whether only a bundle can tell another operator that a step is done."""
-    return platform(network.platform.type).checks().find_question(network, steps, step) is None
+    visible_steps = platform(network.platform.type).visible_steps()
+    return visible_steps is None or not visible_steps.is_visible(network, step)
 
 
 def run_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
@@ -214,7 +215,7 @@ def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[Remedy, .
 def _list_expected_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     by_id = {step.id: step for step in steps}
     yield from ((senders(network, step), _read_content_name(step)) for step in steps if _is_import(step))
-    reported = (by_id[name] for name in awaited_steps(steps) if needs_report(network, steps, by_id[name]))
+    reported = (by_id[name] for name in awaited_steps(steps) if needs_report(network, by_id[name]))
     yield from ((senders(network, step), f"{step.id} to finish") for step in reported)
 
 

@@ -70,10 +70,10 @@ def list_bundle_tasks(
     if unsent:
         receivers = " ".join(f"--for {quoted(name)}" for name in unsent)
         purpose = f"Export a bundle, and send it to {join_names(unsent)}"
-        tasks.append(BundleTask(purpose, _spell_handoff(network, f"export {receivers}")))
+        tasks.append(BundleTask(purpose, _spell_handoff(network, f"handoff export {receivers}")))
     if senders := dict.fromkeys(name for wait in waits if wait.source == "bundle" for name in wait.organizations):
         purpose = f"Import each bundle that you receive from {join_names(senders)}"
-        tasks.append(BundleTask(purpose, _spell_handoff(network, "import FILE")))
+        tasks.append(BundleTask(purpose, _spell_handoff(network, "handoff import FILE")))
     return tasks
 
 
@@ -96,4 +96,4 @@ def _spell_handoff(network: str, words: str) -> str:
     invocation = get_invocation()
     if not invocation.preset or invocation.subcommand == "rollback":  # its file has the change that it undoes
         words += f" --preset {quoted(network)}"
-    return next_command(f"handoff {words}").spell()
+    return next_command(words).spell()

@@ -36,7 +36,18 @@ USE_RECORDS = {
 #: these write the file's own settings for others to use, so they refuse a domain that the clusters contradict
 REFUSE = {"export", "handoff export"}
 #: these deploy the file, or prepare its deployment, and the rules for changes apply
-USE_FILE = {"", "close", "contract deploy", "deploy", "doctor", "handoff import", "handoff show", "images", "plan"}
+USE_FILE = {
+    "",
+    "close",
+    "contract deploy",
+    "deploy",
+    "doctor",
+    "handoff import",
+    "handoff key",
+    "handoff show",
+    "images",
+    "plan",
+}
 
 
 def test_every_command_with_a_preset_has_a_source_of_truth():

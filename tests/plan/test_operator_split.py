@@ -71,7 +71,7 @@ def test_what_one_side_waits_for_is_what_the_other_owes(network: Network) -> Non
                 for name in awaited_steps(plan.steps)
                 if set(senders(one, plan.step(name))) & set(managed_organizations(other))
             }
-            reported = {name for name in waits if needs_report(one, plan.steps, plan.step(name))}
+            reported = {name for name in waits if needs_report(one, plan.step(name))}
             assert reported == set(list_owed_steps(other, theirs.steps))
 
 

@@ -114,6 +114,7 @@ PLATFORM = describe_platform(
         "history": "bevel_tui.platforms.besu.history",
         "partners": "bevel_tui.platforms.besu.partners.command_effects",
         "peer_lists": "bevel_tui.platforms.besu.peer_lists",
+        "visible_steps": "bevel_tui.platforms.besu.visible_steps",
         "keys": "bevel_tui.platforms.besu.keys",
         "changes": "bevel_tui.platforms.besu.network_changes",
     },

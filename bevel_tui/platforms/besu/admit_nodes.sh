@@ -11,7 +11,7 @@ set -uo pipefail
 # how many blocks a candidate may be behind, because its head is only as recent as its last handshake
 TOLERATED_BLOCKS=10
 # Besu dials a peer at most every 30 s [besu: RlpxAgent.java], and a pass takes at least 2 s.
-FIRST_RECONNECT_PASS=16
+PASSES_BEFORE_RECONNECT=16
 MOST_PASSES_PER_RECONNECT=128
 # by "URL ADDRESS": the connected candidates that a node has seen at its head, and how often it has seen one behind
 declare -A synced=() lagging_passes=()
@@ -77,7 +77,7 @@ is_near_head() { # URL, block hash
 
 # The pauses double, so that a long download is rarely interrupted.
 is_reconnect_due() { # passes
-  (($1 >= FIRST_RECONNECT_PASS && (($1 & ($1 - 1)) == 0 || $1 % MOST_PASSES_PER_RECONNECT == 0)))
+  (($1 >= PASSES_BEFORE_RECONNECT && (($1 & ($1 - 1)) == 0 || $1 % MOST_PASSES_PER_RECONNECT == 0)))
 }
 
 # A peer does not announce a block to the node that sent it, so only a new handshake may show that it has caught up

@@ -20,7 +20,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.steps import Endpoint, Step
+from bevel_tui.records.steps import Endpoint
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.ledger_access import NodeAccess
@@ -259,12 +259,10 @@ class Checks:
     """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
-    list_awaited_ids: Callable[[Network, Sequence[Step]], Sequence[str]] = lambda network, steps: ()
-    """Other operators' steps without which our nodes fail their checks, although none of our releases needs them."""
     read_job_wait: JobWaitReader = lambda network, step, line: None
     """Tells whether a Job with `ReleaseStep.waits_up_to` is waiting for other operators."""
     find_question: QuestionFinder = lambda network, steps, step: None
-    """How to ask the ledger about another operator's step. Bundles only report the steps that have no question."""
+    """How to ask the ledger about another operator's step. It has a question for each one in `VisibleSteps`."""
     link_needs: LinkNeeds = lambda network, organization, endpoints: ()
     """What an organization's nodes must reach in order to join the ledger. Other blocked links never hold a run."""
     peer_protocol: str = "stream"

@@ -28,6 +28,7 @@ ModuleName = Literal[
     "hash_reader",
     "private_data_reader",
     "peer_lists",
+    "visible_steps",
     "history",
     "early_starts",
     "keys",

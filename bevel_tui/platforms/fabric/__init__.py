@@ -218,6 +218,7 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.fabric.rules.preset_rules",
         "members": "bevel_tui.platforms.fabric.members",
         "orderer_trial": "bevel_tui.platforms.fabric.health.orderer_trial",
+        "visible_steps": "bevel_tui.platforms.fabric.steps.visible_steps",
         "hash_reader": "bevel_tui.platforms.fabric.queries.block_hashes",
         "private_data_reader": "bevel_tui.platforms.fabric.queries.private_blocks",
         "member_reader": "bevel_tui.platforms.fabric.queries.member_reader",

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api import handoff
 from bevel_tui.network import load
+from bevel_tui.network.consortium.terms import digest_terms, read_terms
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy import build_images
@@ -200,7 +200,7 @@ async def test_the_builder_says_which_digest_it_has_pushed(
 
 def test_operators_with_their_own_registries_share_one_plan(tmp_path: Path) -> None:
     def identify(name: str, preset: str) -> str:
-        return handoff._get_shared_plan_id(load.load(write_preset(tmp_path / name, GO, preset)))
+        return digest_terms(read_terms(load.load(write_preset(tmp_path / name, GO, preset))))
 
     assert identify("a", PRESET) == identify("b", PRESET.replace("registry.example.test/team", "bank.example.test/cc"))
     assert identify("a", PRESET) != identify("c", PRESET.replace("orderers: 1", "orderers: 3"))

@@ -8,3 +8,5 @@ expect:
   - west/carrier-net/allchannel-update-1
   remove:
   - west/carrier-net/peer0-allchannel
+  refuse:
+    carrier: carrier

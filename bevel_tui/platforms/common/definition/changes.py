@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.records.effects import Effect
-    from bevel_tui.records.steps import ReleaseStep
+    from bevel_tui.records.steps import ReleaseStep, Step
 
 #: what happens to a network that has partners; ``renew`` means that CA certificates were renewed
 Occasion = Literal["create", "stop", "purge", "restore", "renew", "export"]
@@ -102,6 +102,10 @@ class ChangeMembers(PlatformNaming):
     def orderer_trial(self) -> OrdererTrial | None:
         """Return the module that tests which orderers a peer uses, or None if the platform has none."""
         return cast("OrdererTrial | None", import_optional(self.modules.get("orderer_trial")))
+
+    def visible_steps(self) -> VisibleSteps | None:
+        """Return the `visible_steps` module, or None if only bundles can report other operators' steps."""
+        return cast("VisibleSteps | None", import_optional(self.modules.get("visible_steps")))
 
     def peer_lists(self) -> PeerLists | None:
         """Return the `peer_lists` module, if the platform has one."""
@@ -208,6 +212,18 @@ class MemberReader(Protocol):
 
         Raises LedgerUnreadable or BevelError on failure.
         """
+        ...
+
+
+class VisibleSteps(Protocol):
+    """The `visible_steps` module. It is separate from `Checks.find_question`, so that planning loads no network code."""
+
+    def is_visible(self, network: Network, step: Step) -> bool:
+        """Return whether the ledger shows that another operator's step is done, so that no bundle has to report it."""
+        ...
+
+    def list_awaited_ids(self, network: Network, steps: Sequence[Step]) -> Sequence[str]:
+        """Return the steps of others without which our nodes fail their checks, although no release needs them."""
         ...
 
 

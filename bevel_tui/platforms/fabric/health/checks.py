@@ -36,7 +36,7 @@ from bevel_tui.platforms.fabric.names import (
     split_by_channel,
 )
 from bevel_tui.platforms.fabric.queries.node_client import connect_node
-from bevel_tui.platforms.fabric.queries.operator_steps import find_question, list_awaited_ids, read_job_wait
+from bevel_tui.platforms.fabric.queries.operator_steps import find_question, read_job_wait
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
@@ -173,7 +173,6 @@ def _list_link_needs(
 
 CHECKS = Checks(
     find_question=find_question,
-    list_awaited_ids=list_awaited_ids,
     read_job_wait=read_job_wait,
     link_needs=_list_link_needs,
     probes={

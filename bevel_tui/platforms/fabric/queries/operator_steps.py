@@ -18,17 +18,17 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.ledger_questions import LedgerQuestion
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric import chart_names
-from bevel_tui.platforms.fabric.charts import channel_update_chart
 from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_PREFIX
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, decode_config
 from bevel_tui.platforms.fabric.configuration.preset_differences import list_owners
 from bevel_tui.platforms.fabric.configuration.update_results import describe_result, has_result
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, list_partners
+from bevel_tui.platforms.fabric.names import has_system_channel, list_partners
 from bevel_tui.platforms.fabric.queries.member_reader import query_config
 from bevel_tui.platforms.fabric.queries.orderer_reader import OrdererReader, open_orderer_reader
 from bevel_tui.platforms.fabric.queries.peer_gateway import open_gateway
 from bevel_tui.platforms.fabric.steps.channel_updates import CREATION_CHARTS
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
+from bevel_tui.platforms.fabric.steps.visible_steps import choose_reader, find_changed_channel, is_participant
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.operator_waits import OperatorWait
@@ -43,41 +43,12 @@ _MISSING_APPROVALS = re.compile(r"^Attempt \d+: .* Not approved by: (.+)\.$")
 
 def find_question(network: Network, steps: Sequence[Step], step: Step) -> LedgerQuestion | None:
     """See `QuestionFinder`."""
-    if not isinstance(step, ReleaseStep):
+    channel = find_changed_channel(step)
+    reader = None if channel is None else choose_reader(network, channel)
+    if not isinstance(step, ReleaseStep) or channel is None or reader is None:
         return None
-    if step.chart in CREATION_CHARTS:
-        channel = step.release
-        ask = _ask_about_creation
-    elif step.chart == channel_update_chart.CHART and step.values["update"]["submits"]:
-        channel = step.values["update"]["channel"]
-        ask = _ask_about_update
-    else:
-        return None
-    reader = _choose_reader(network, channel)
-    if reader is None:
-        return None
+    ask = _ask_about_creation if step.chart in CREATION_CHARTS else _ask_about_update
     return LedgerQuestion(partial(ask, network, reader, step), _list_prerequisites(steps, step, reader, channel))
-
-
-def list_awaited_ids(network: Network, steps: Sequence[Step]) -> list[str]:
-    """Return the other operators' shares in creating the channels that our orderers serve, but our peers don't join."""
-    own = [organization for organization in network.organizations if organization.managed]
-    if not any(fabric_roles(organization).orderers for organization in own):
-        return []
-    creations = (step for step in steps if isinstance(step, ReleaseStep) and step.chart in CREATION_CHARTS)
-    foreign = (step for step in creations if all(step.organization != one.name for one in own))
-    return [step.id for step in foreign if not any(_is_participant(network, one, step.release) for one in own)]
-
-
-def _choose_reader(network: Network, channel: str) -> Organization | None:
-    """Return one of our organizations that may read the channel, at least once it is admitted."""
-    own = [organization for organization in network.organizations if organization.managed]
-    members = [organization for organization in own if _is_participant(network, organization, channel)]
-    return next((one for one in own if fabric_roles(one).orderers), next(iter(members), None))
-
-
-def _is_participant(network: Network, organization: Organization, channel: str) -> bool:
-    return any(one.name == channel and organization.name in one.participants for one in channels(network))
 
 
 def _list_prerequisites(steps: Sequence[Step], awaited: Step, reader: Organization, channel: str) -> tuple[str, ...]:
@@ -162,7 +133,7 @@ def _decode_newest(configs: Sequence[bytes]) -> ChannelConfig | None:
 
 
 async def _read_from_peer(reader: OrdererReader, organization: Organization) -> bytes:
-    if _is_participant(reader.network, organization, reader.channel):
+    if is_participant(reader.network, organization, reader.channel):
         with suppress(BevelError):
             async with open_gateway(reader.network, reader.access, organization) as gateway:
                 return await query_config(gateway, reader.channel)

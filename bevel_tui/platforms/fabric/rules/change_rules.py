@@ -29,6 +29,7 @@ from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
     compare_with_ledger,
     find_manual_changes,
+    get_channel_history,
     list_organizations_with_keys,
     plan_changes,
     read_facts,
@@ -268,7 +269,8 @@ def _check_last_channels(
     previous = recorded_state.attempted or recorded_state.applied
     members = {name for channel in planned.participants for name in planned.list_members(channel)}
     former_members = {name for channel in facts.participants for name in facts.list_members(channel)}
-    former_members |= _list_participants(recorded_state.deployed)
+    if any(update.state != "done" for update in get_channel_history(recorded_state).updates):
+        former_members |= _list_participants(recorded_state.deployed)
     leaving = (_list_participants(previous) & former_members) - members
     for name in (organization.name for organization in wanted.organizations if organization.name in leaving):
         sentence = f"{name} loses access to the ledger, because it leaves its last channel"
