@@ -163,7 +163,7 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle from `handoff export`.",
     Code.HANDOFF_EMPTY: advise("Deploy your part of the network first: ", DEPLOY, ". Then export again."),
     Code.EXCHANGE_UNAVAILABLE: "Check consortium.exchange in the preset and your access to it, then run the same command again.",
-    Code.SIGNING_KEY: "Put the key that `bevel-tui handoff key` prints into the preset, and agree on it with the other operators.",
+    Code.SIGNING_KEY: "Put the key that `handoff key` prints into the preset, and agree on it with the other operators.",
     Code.TERMS_DIFFER: "Agree on one preset with the other operators, and deploy that.",
     Code.TERMS_OUTDATED: "Get the newest preset from the other operators, and deploy that.",
     Code.OPERATOR_AWAITED: "Send the preset to the other operators. When they have deployed it, run the same command again.",

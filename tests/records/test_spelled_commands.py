@@ -31,6 +31,8 @@ EXEMPT = (
     "cli/sandbox.py",
     "clusters/survey/doctor.py",
     "views/deployment/endpoint_commands.py",
+    # a command for another operator, who has other options
+    "plan/decide/departures/running_orderers.py",
     # the parser of stored commands
     "records/advised_record.py",
 )

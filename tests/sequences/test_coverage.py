@@ -25,6 +25,8 @@ READING = {
 }
 #: commands with clusters of their own, and screens whose changes are other commands or `REPAIRS`
 SCREENS = {"demo", "sandbox", "setup", "dashboard"}
+#: commands that need separate operators, whereas a sequence has one. tests/consortium runs them
+OF_CONSORTIA = {"handoff key"}
 
 #: fields without an edit, with the reason
 UNEDITED = {
@@ -33,6 +35,7 @@ UNEDITED = {
     r"organization\.(state|release_names|release_ports)": "`adopt` writes them",
     r"platform\.(genesis|external_organizations)": "they need a partner's file, which operations write",
     r"chaincode\.versioned_server": "`deploy` sets it",
+    r"consortium|organization\.signing_key": "they need separate operators, which tests/consortium has",
     r"charts|vault": "they need a server that the sandbox lacks",
     r"chaincode\.(source|registry|repository|lang|main_directory|indexes)": "they need a builder of images",
 }
@@ -65,7 +68,7 @@ def test_each_changing_command_has_an_operation():
         Path(__file__).with_name(name).read_text() for name in ("commands.py", "operations.py", "situations.py")
     )
     typed = sources + "".join(f"\nbevel-tui {line}" for line in commands.COMMAND_LINES.values())
-    changing = list_commands() - READING - SCREENS
+    changing = list_commands() - READING - SCREENS - OF_CONSORTIA
     assert {"deploy", "handoff import"} <= changing
     assert [name for name in changing if f"bevel-tui {name} " not in typed] == []
 

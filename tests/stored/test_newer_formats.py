@@ -66,8 +66,8 @@ def test_one_cluster_with_a_newer_record_stops_a_run(command):
 
 
 def test_bundle():
-    content = read_release("0.12.0")["bundles/besu.yaml"].replace(b"bevel-tui/v1", b"bevel-tui/v2")
-    assert_is_refused(lambda: parse_bundle(content, "carrier.yaml"), "carrier.yaml", 2)
+    content = read_release("0.12.0")["bundles/besu.yaml"].replace(b"bevel-tui/v1", b"bevel-tui/v3")
+    assert_is_refused(lambda: parse_bundle(content, "carrier.yaml"), "carrier.yaml", 3)
 
 
 def test_recorded_state_in_a_bundle():

@@ -10,8 +10,9 @@ from bevel_tui import api
 from bevel_tui.api.handoff import _build_plan
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.operations.deploy.handoff.bundle_content import NeededMaterial
 from bevel_tui.plan.build import build
-from bevel_tui.plan.ownership import awaited_steps, owed_steps
+from bevel_tui.plan.ownership import awaited_steps, needs_report
 from tests.platforms.fabric.records import record_deployment, record_failed_deployment
 
 NAMES = ("supplychain", "carrier", "manufacturer")
@@ -42,8 +43,11 @@ def test_an_operator_that_has_finished_still_confirms_what_the_others_await(layo
         for counts in earlier:
             recorded_state = record_deployment(network(operator, counts), recorded_state)
         wanted = network(operator, last)
-        awaited[operator] = awaited_steps(build(wanted, recorded_state.after(wanted)).steps).keys()
-        owed[operator] = owed_steps(_build_plan(wanted, record_deployment(wanted, recorded_state)).steps).keys()
+        plan = build(wanted, recorded_state.after(wanted))
+        awaited[operator] = {name for name in awaited_steps(plan.steps) if needs_report(wanted, plan.step(name))}
+        finished = _build_plan(wanted, record_deployment(wanted, recorded_state))
+        needed = NeededMaterial.find(wanted, finished, [operator], set(NAMES[: len(last)]) - {operator})
+        owed[operator] = {step.id for step in (*needed.reported, *needed.past)}
     for sender, receiver in permutations(owed, 2):
         assert {step for step in awaited[receiver] if f"/{sender}-net/" in step} <= owed[sender]
     assert not [step for steps in awaited.values() for step in steps if step.endswith("/peer0")]

@@ -21,7 +21,7 @@ from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, parse_inventory, select_inventory
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.records.commands import next_command, retry_command
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import BUNDLE_REJECTED, Notice
 from bevel_tui.records.labels import SIGNING_KEY_SECRET
@@ -81,7 +81,7 @@ def _require_keys(proposal: DraftProposal, reports: BundleReports) -> None:
         raise BevelError(
             Code.SIGNING_KEY,
             f"The preset has no signing_key for {join_names(keyless)}.",
-            remedy="Ask each operator for the entry that `bevel-tui handoff key` prints, over a channel that you trust.",
+            remedy="Ask each operator for the entry that `handoff key` prints, over a channel that you trust.",
         )
 
 
@@ -128,10 +128,10 @@ def describe_disagreement(agreement: Agreement) -> BevelError:
     details = tuple(_describe_differences(agreement.own, rivals))
     if agreement.differing:
         message = f"Your preset disagrees with the one that {names} deployed."
-        remedy = advise("Agree on one preset, then run: ", retry_command(), overrule)
+        remedy = f"Agree on one preset, then run the same command again.{overrule}"
         return BevelError(Code.TERMS_DIFFER, message, details=details, remedy=remedy)
     message = f"Your preset is older than the one that {names} deployed."
-    remedy = advise("Get the newest preset, then run: ", retry_command(), overrule)
+    remedy = f"Get the newest preset, then run the same command again.{overrule}"
     return BevelError(Code.TERMS_OUTDATED, message, details=details, remedy=remedy)
 
 

@@ -11,7 +11,7 @@ from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.network.changes.history import of_data, to_data
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.plan.build import build
-from bevel_tui.plan.ownership import awaited_steps, owed_steps
+from bevel_tui.plan.ownership import awaited_steps, list_owed_steps
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric import history
 from bevel_tui.platforms.fabric.channel_members import name_definition_list
@@ -167,7 +167,7 @@ def test_each_operator_commits_and_no_step_crosses_between_them(others, committe
     wanted = network("2", others=others, init=["Init"])
     planned = build(wanted, record_deployment(network(others=others)).after(wanted)).steps
     steps = [step for step in planned if step.kind != "check"]
-    assert not [name for name in (*awaited_steps(steps), *owed_steps(steps)) if "assets" in name]
+    assert not [name for name in (*awaited_steps(steps), *list_owed_steps(wanted, steps)) if "assets" in name]
     assert [step.organization for step in steps if step.managed and step.id.endswith("/commit-assets")] == [committer]
 
 
