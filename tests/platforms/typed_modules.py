@@ -15,6 +15,7 @@ import bevel_tui.platforms.besu.partners.command_effects
 import bevel_tui.platforms.besu.peer_lists
 import bevel_tui.platforms.besu.planner
 import bevel_tui.platforms.besu.rules
+import bevel_tui.platforms.besu.visible_steps
 import bevel_tui.platforms.corda.certificates
 import bevel_tui.platforms.corda.change_rules
 import bevel_tui.platforms.corda.checks
@@ -54,6 +55,7 @@ import bevel_tui.platforms.fabric.explorer.contract_calls
 import bevel_tui.platforms.fabric.explorer.ledger_reader
 import bevel_tui.platforms.fabric.explorer.tool_files
 import bevel_tui.platforms.fabric.health.checks
+import bevel_tui.platforms.fabric.health.orderer_trial
 import bevel_tui.platforms.fabric.history
 import bevel_tui.platforms.fabric.interop.adoption
 import bevel_tui.platforms.fabric.interop.network_yaml
@@ -68,6 +70,7 @@ import bevel_tui.platforms.fabric.rules.preset_rules
 import bevel_tui.platforms.fabric.steps.early_starts
 import bevel_tui.platforms.fabric.steps.network_changes
 import bevel_tui.platforms.fabric.steps.planner
+import bevel_tui.platforms.fabric.steps.visible_steps
 import bevel_tui.platforms.fabric.stored_data.stored_chains
 import bevel_tui.platforms.indy.change_rules
 import bevel_tui.platforms.indy.checks
@@ -104,9 +107,11 @@ from bevel_tui.platforms.common.definition.changes import (
     History,
     MemberReader,
     Members,
+    OrdererTrial,
     Partners,
     PeerLists,
     PeerReader,
+    VisibleSteps,
 )
 from bevel_tui.platforms.common.definition.diagnosis import Certificates, LedgerChecks
 from bevel_tui.platforms.common.definition.planner import Changes, EarlyStarts, NodeKeys, Planner, ReleasePlanner
@@ -175,6 +180,11 @@ HASH_READER: list[HashReader] = [
 ]
 PRIVATE_DATA_READER: list[PrivateDataReader] = [bevel_tui.platforms.fabric.queries.private_blocks]
 PEER_LISTS: list[PeerLists] = [bevel_tui.platforms.besu.peer_lists]
+ORDERER_TRIAL: list[OrdererTrial] = [bevel_tui.platforms.fabric.health.orderer_trial]
+VISIBLE_STEPS: list[VisibleSteps] = [
+    bevel_tui.platforms.besu.visible_steps,
+    bevel_tui.platforms.fabric.steps.visible_steps,
+]
 HISTORY: list[History] = [
     bevel_tui.platforms.besu.history,
     bevel_tui.platforms.ethereum.history,

@@ -39,6 +39,7 @@ COMMON_OPTIONS = {
     "contract deploy": ("--preset", "--name", "--channel", "--organization", "--registry"),
     "contract invoke": ("--preset", "--channel", "--organization", "--user", "--output"),
     "contract query": ("--preset", "--channel", "--organization", "--user", "--output"),
+    "deploy": ("--preset", "--sandbox", "--local", "--timeout", "--yes", "--output"),
     "export": ("--format", "--to", "--repository", "--force"),
     "import": ("--file", "--name", "--existing", "--force"),
     "renew": ("--within", "--ca", "--new-key", "--dry-run", "--yes"),
