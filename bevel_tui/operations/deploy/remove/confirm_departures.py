@@ -11,6 +11,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Task
 from bevel_tui.plan.decide.departures.listed_leavers import ListedLeaver, list_unconfirmed_leavers
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -65,7 +66,7 @@ def _find_missing_votes(ctx: RunContext, leavers: Sequence[ListedLeaver]) -> Ope
     voters = (*listed[0].membership.members, *listed[0].membership.removed)
     foreign_names = {one.name for one in ctx.proposal.network.organizations if not one.managed}
     foreign_owners = [voter.organization for voter in voters if voter.organization in foreign_names]
-    if 2 * len(foreign_owners) < len(voters):
+    if len(voters) - len(foreign_owners) >= count_majority(len(voters)):
         return None
     subject = f"votes to remove {_name_leavers(listed)}"
     return OperatorWait(organizations=tuple(sorted(set(foreign_owners))), subject=subject, source="ledger")
