@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
+from bevel_tui.clusters.exchange.exchange_store import MAX_FILE_BYTES
 from bevel_tui.clusters.exchange.git_repository import GitRepository
-from bevel_tui.clusters.exchange.place import MAX_FILE_BYTES
 from bevel_tui.clusters.exchange.shared_folder import SharedFolder
 from bevel_tui.records.errors import BevelError, Code
 from tests.consortium.operators import create_repository

@@ -13,7 +13,7 @@ import random
 from collections.abc import Mapping
 from pathlib import Path
 
-from bevel_tui.clusters.exchange.place import MAX_FILE_BYTES, Files
+from bevel_tui.clusters.exchange.exchange_store import MAX_FILE_BYTES, Files
 from bevel_tui.clusters.helm.child_process import run_child
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.system.tasks import gather_all
@@ -30,7 +30,7 @@ _ACCEPT_ANY_NAME = ("-c", "core.protectNTFS=false", "-c", "core.protectHFS=false
 
 
 class GitRepository:
-    """A `Place` in a branch. `folder` is an empty private folder. Only one call may run at a time."""
+    """An `ExchangeStore` in a branch. `folder` is an empty private folder. Only one call may run at a time."""
 
     def __init__(self, url: str, branch: str, folder: Path) -> None:
         self._url = url
@@ -42,7 +42,7 @@ class GitRepository:
         self._blobs: dict[str, bytes] = {}
 
     async def read_files(self, suffix: str, names: frozenset[str]) -> Files:
-        """See `Place.read_files`."""
+        """See `ExchangeStore.read_files`."""
         await self._fetch()
         listing = await self._run("ls-tree", "--long", "-z", self._head) if self._head else ""
         blob_ids: dict[str, str] = {}
@@ -58,7 +58,7 @@ class GitRepository:
         return {name: self._blobs.get(blob_id) for name, blob_id in blob_ids.items()}
 
     async def write_files(self, texts: Mapping[str, str], author: str) -> None:
-        """See `Place.write_files`."""
+        """See `ExchangeStore.write_files`."""
         await self._fetch()
         for attempt in range(1, _PUSH_ATTEMPTS + 1):
             parent = self._head

@@ -10,8 +10,8 @@ import asyncio
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 
+from bevel_tui.clusters.exchange.exchange_store import ExchangeStore, Files
 from bevel_tui.clusters.exchange.git_repository import GitRepository
-from bevel_tui.clusters.exchange.place import Files, Place
 from bevel_tui.clusters.exchange.shared_folder import SharedFolder
 from bevel_tui.clusters.exchange.verify_bundle import is_signed_with_other_key, verify_bundle
 from bevel_tui.clusters.interfaces import ClusterClient
@@ -32,7 +32,7 @@ POLL_SECONDS = 5.0
 _MOST_REJECTIONS = 20
 
 
-def open_place(network: Network, make_folder: Callable[[], Path]) -> Place | None:
+def open_exchange(network: Network, make_folder: Callable[[], Path]) -> ExchangeStore | None:
     """Return the network's exchange, if it has one. `make_folder` returns an empty private folder."""
     exchange = network.consortium.exchange if network.consortium else None
     if exchange is None:
@@ -50,7 +50,7 @@ class Inbox:
         self,
         network: Network,
         clients: Iterable[ClusterClient],
-        place: Place | None = None,
+        place: ExchangeStore | None = None,
         allowed: Collection[str] = (),
     ) -> None:
         self._network = network

@@ -11,25 +11,25 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from bevel_tui.clusters.exchange.place import MAX_FILE_BYTES, Files
+from bevel_tui.clusters.exchange.exchange_store import MAX_FILE_BYTES, Files
 from bevel_tui.records.errors import BevelError, Code
 
 
 @dataclass(frozen=True, slots=True)
 class SharedFolder:
-    """A `Place` in a folder. It is never created, because a missing one is usually a share that is not mounted."""
+    """An `ExchangeStore` in a folder. It is never created, because a missing one is usually a share that is not mounted."""
 
     path: Path
 
     async def read_files(self, suffix: str, names: frozenset[str]) -> Files:
-        """See `Place.read_files`."""
+        """See `ExchangeStore.read_files`."""
         try:
             return await asyncio.to_thread(self._read_files, suffix, names)
         except OSError as error:
             raise self._describe_failure("read", error) from None
 
     async def write_files(self, texts: Mapping[str, str], author: str) -> None:
-        """See `Place.write_files`."""
+        """See `ExchangeStore.write_files`."""
         try:
             for name, text in texts.items():
                 await asyncio.to_thread(self._replace_file, name, text)

@@ -12,7 +12,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.exchange.inbox import Inbox, open_place
+from bevel_tui.clusters.exchange.inbox import Inbox, open_exchange
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, Verb
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.object_watches import Watcher
@@ -129,5 +129,5 @@ def open_inbox(
     resources: contextlib.AsyncExitStack,
 ) -> Inbox:
     """Return an inbox that has read nothing yet, and that can be used until `resources` is closed."""
-    place = open_place(network, lambda: resources.enter_context(workdir()))
+    place = open_exchange(network, lambda: resources.enter_context(workdir()))
     return Inbox(network, (access.client for access in clusters.values()), place, options.allow_destructive)

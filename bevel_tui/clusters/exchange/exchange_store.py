@@ -14,7 +14,7 @@ MAX_FILE_BYTES = 4 * MAX_BYTES
 Files = Mapping[str, bytes | None]
 
 
-class Place(Protocol):
+class ExchangeStore(Protocol):
     """A flat collection of files. Both methods raise BevelError(EXCHANGE_UNAVAILABLE)."""
 
     async def read_files(self, suffix: str, names: frozenset[str]) -> Files:
