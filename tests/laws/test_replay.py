@@ -1,7 +1,7 @@
 """After any sequence of edits, the last preset also deploys from nothing.
 
 The edits are those of `cases`, which cover every field of Fabric and Besu, and for all ledgers organizations that come
-and go. Adopted organizations and partners exist outside the preset, so their edits are left out.
+and go. Adopted organizations, partners and signing keys exist outside the preset, so their edits are left out.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from tests.virtual_clock import run_in_virtual_time
 
 FIRST_PRESETS = BASES | cases.BASES
 FIRST_PRESETS |= {name: with_values(BASES[name], ("exposure.source_ranges", ["10.0.0.0/8"])) for name in NEED_RANGES}
-OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "managed")
+OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "managed", "consortium")
 #: the sandbox has neither the services nor the secrets that other sections refer to
 SIMULATED = ("platform", "organizations")
 CODE = cases.CODE

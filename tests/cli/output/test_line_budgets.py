@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-import io
 import re
 from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli.output import summary
-from bevel_tui.cli.output.lines import BRIEF_HEARTBEAT, LineRenderer
+from bevel_tui.cli.output.lines import BRIEF_HEARTBEAT
 from bevel_tui.cli.output.live import frame
-from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
@@ -24,6 +21,7 @@ from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
 from bevel_tui.views.review.change_list import draw_rows
 from bevel_tui.views.state import RunView
 from tests.cli.handoff_operators import ROOT, exchange_bundles, serve_operators
+from tests.cli.output.printed_lines import print_lines, print_summary
 from tests.cli.virtual_commands import run_command
 from tests.virtual_clock import in_virtual_time
 
@@ -39,22 +37,6 @@ START = (
     ),
     events.StepStarted(time=0, kind="release", release="peer0", **PLACE),
 )
-
-
-def print_lines(*run, until=0, **options) -> list[str]:
-    """Return the brief lines of a run, without their times and padding."""
-    stream = io.StringIO()
-    renderer = LineRenderer(stream, is_brief=True, **options)
-    for event in run:
-        renderer.handle(event)
-    renderer.tick(until)
-    return [" ".join(line[8:].split()) for line in stream.getvalue().splitlines()[1:]]
-
-
-def print_summary(view, *steps, **options) -> list[str]:
-    stream = io.StringIO()
-    summary.write(TextStream(stream, width=80), view, steps, **options)
-    return stream.getvalue().splitlines()
 
 
 @pytest.mark.sandbox

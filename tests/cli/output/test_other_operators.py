@@ -16,7 +16,7 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.report import facts, markdown, page
 from bevel_tui.views.state import RunView
-from tests.cli.output.test_line_budgets import print_lines, print_summary
+from tests.cli.output.printed_lines import print_lines, print_summary
 
 BUNDLE = OperatorWait(organizations=("carrier",), subject="certificates", source="bundle")
 LEDGER = OperatorWait(organizations=("bank",), subject="approval of chaincode assets", source="ledger")

@@ -17,7 +17,7 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from bevel_tui.platforms.besu import membership_chart
-from tests.platforms.besu.test_membership import KUBECTL, describe_node
+from tests.platforms.besu.membership_mocks import KUBECTL, describe_node
 
 pytestmark = pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")), reason="needs jq and curl")
 

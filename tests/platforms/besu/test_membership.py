@@ -29,6 +29,7 @@ from bevel_tui.platforms.besu import membership_chart
 from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.platforms.besu.chain_records import observe
+from tests.platforms.besu.membership_mocks import KUBECTL, describe_node
 from tests.platforms.networks import CLUSTERS, besu
 
 NAMES = ("mint", "buyer", "store")
@@ -127,20 +128,6 @@ def test_the_plan_names_clusters_that_the_ledger_needs(counts: tuple[int, ...], 
     (note,) = describe_cluster_loss(consortium(*counts))
     assert note in build(consortium(*counts)).notes
     assert {cluster["name"] for cluster in CLUSTERS if cluster["name"] in note} == critical
-
-
-#: a fake kubectl that stores ConfigMaps as files in its working directory
-KUBECTL = """#!/bin/sh
-case $1 in
-  get) [ ! -e "$3" ] || cat "./$3" ;;
-  create) jq -n --arg name "$3" --arg nodes "${4#*=*=}" '{metadata: {name: $name}, data: {"nodes.json": $nodes}}' ;;
-  *) cat > new && mv new "$(jq -r .metadata.name new)" ;;
-esac
-"""
-
-
-def describe_node(name: str, byte: str) -> dict[str, str]:
-    return {"name": name, "address": f"0x{byte * 20}", "enode": f"enode://{byte * 64}@{name}.test:15010?discport=0"}
 
 
 @pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")), reason="needs jq and curl")
