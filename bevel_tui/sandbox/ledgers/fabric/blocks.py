@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.connections import is_hung, reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import environment
@@ -54,11 +54,29 @@ def identify_component(component: Component | None) -> str | None:
 def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
     """Return the running peers or orderers that serve `port`, keyed by certificate digest."""
     nodes = {}
+    last_pods = world.ledger(Ledgers).last_pods
     for site, pod in world.list_pods():
-        component = find_pod_component(world, site, pod, port) if is_ready(pod) else None
-        if component is not None and component.certificate and not is_hung(world, component):
-            nodes[digest(component.certificate)] = RunningNode(site, pod)
+        if node := _identify_running_pod(world, site, pod, port):
+            nodes[node] = RunningNode(site, pod)
+            last_pods[node] = (site.name, pod["metadata"]["namespace"], pod["metadata"]["name"])
     return nodes
+
+
+def find_running_node(world: World, node: str, port: int) -> RunningNode | None:
+    """Return one of the `running_nodes`. Callers ask for each node in turn, so its last pod is tried before all others."""
+    cluster, namespace, name = world.ledger(Ledgers).last_pods.get(node, ("", "", ""))
+    site = world.sites.get(cluster)
+    pod = site.view.get("Pod", namespace, name) if site else None
+    if site and pod and _identify_running_pod(world, site, pod, port) == node:
+        return RunningNode(site, pod)
+    return running_nodes(world, port).get(node)
+
+
+def _identify_running_pod(world: World, site: Site, pod: Object, port: int) -> str | None:
+    component = find_pod_component(world, site, pod, port) if is_ready(pod) else None
+    if component is None or not component.certificate or is_hung(world, component):
+        return None
+    return digest(component.certificate)
 
 
 def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode], start: str) -> list[str]:

@@ -7,8 +7,11 @@ from __future__ import annotations
 
 import base64
 import json
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from itertools import combinations
+from math import comb
 
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_text
@@ -22,6 +25,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 DISCOVER = "/discovery.Discovery/Discover"
 _HASH_BYTES = 32
+#: A real peer stops at 10,000, but it is faster, and does not share its process with all others.
+_MAX_COMBINATIONS = 1024
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,13 +118,33 @@ def _encode_plan(channel: SimulatedChannel, members: list[_Member], name: str, c
         if stored["name"] == collection and "endorsementPolicy" in stored:
             definition = replace(definition, policy=stored["endorsementPolicy"]["signaturePolicy"])
     endorsers = [member for member in members if name in member.chaincodes]
-    msps = sorted({member.msp for member in endorsers})
-    layouts: list[tuple[str, ...]] = []
-    for size in range(1, len(msps) + 1):
-        for group in combinations(msps, size):
-            if not any(set(layout) <= set(group) for layout in layouts) and is_endorsed(channel, definition, group):
-                layouts.append(group)
+    layouts = _list_layouts(sorted({member.msp for member in endorsers}), partial(is_endorsed, channel, definition))
     if not layouts:
         return refusal
     quantities = [(3, encode(*((1, encode((1, msp), (2, 1))) for msp in layout))) for layout in layouts]
     return encode((3, encode((1, encode((1, name)) + _encode_groups(2, endorsers) + encode(*quantities)))))
+
+
+def _list_layouts(msps: Sequence[str], is_enough: Callable[[Sequence[str]], bool]) -> list[tuple[str, ...]]:
+    """Return the groups that satisfy a policy, and have no member to spare.
+
+    Like a real peer, this leaves out organizations if there are too many combinations [hyperledger/fabric:
+    common/graph/perm.go].
+    """
+    if not is_enough(msps):
+        return []
+    if 2 ** len(msps) > _MAX_COMBINATIONS:
+        needed = list(msps)
+        for msp in reversed(msps):
+            others = [other for other in needed if other != msp]
+            needed = others if is_enough(others) else needed
+        kept = needed + [msp for msp in msps if msp not in needed]
+        while comb(len(kept), len(needed)) > _MAX_COMBINATIONS:
+            kept.pop()
+        return list(filter(is_enough, combinations(sorted(kept), len(needed))))
+    layouts: list[tuple[str, ...]] = []
+    for size in range(1, len(msps) + 1):
+        for group in combinations(msps, size):
+            if not any(set(layout) <= set(group) for layout in layouts) and is_enough(group):
+                layouts.append(group)
+    return layouts

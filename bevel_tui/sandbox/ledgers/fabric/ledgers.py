@@ -324,6 +324,8 @@ class Ledgers:
     installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
     #: The volume with which each node last started, keyed by certificate digest.
     volumes: dict[str, LedgerDisk] = field(default_factory=dict)
+    #: The cluster, namespace and name of the pod in which each node was last seen running, keyed by certificate digest.
+    last_pods: dict[str, tuple[str, str, str]] = field(default_factory=dict)
     #: The UID of each CA's volume claim, keyed by certificate digest.
     ca_claims: dict[str, str] = field(default_factory=dict)
     #: All volumes that nodes have used, keyed by cluster and volume name.

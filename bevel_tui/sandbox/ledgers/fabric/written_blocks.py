@@ -162,7 +162,7 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
 
     Simulated nodes sign with their TLS certificate.
     """
-    running = blocks.running_nodes(world, port).get(node)
+    running = blocks.find_running_node(world, node, port)
     if running is None:
         return "", b""
     settings = running.read_settings()
