@@ -6,6 +6,8 @@ proves that the same thing works now. Of the suspects that are left, those that 
 
 from __future__ import annotations
 
+import math
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
@@ -101,31 +103,60 @@ _Candidate = tuple[Suspect, frozenset[str]]
 
 def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
     """Return a fault for each current failure. The order of the observations does not affect its suspects."""
-    successes = {one for one in observations if one.outcome == "ok"}
+    successes = _Successes(one for one in observations if one.outcome == "ok")
     possible: dict[Observation, list[_Candidate]] = {}
     explained: dict[_Candidate, set[tuple[str, ...]]] = {}
-    for failure in (one for one in observations if one.outcome != "ok"):
-        candidates = _list_candidates(failure, observations)
+    for failure in dict.fromkeys(one for one in observations if one.outcome != "ok"):
+        ages = {one: successes.find_clearing_age(one, failure) for one in _list_candidates(failure, observations)}
         # A log only tells what has happened, whereas a test from the same round shows an intermittent fault.
         margin = 0.0 if failure.source == "log" else ROUND_SECONDS
-        later = [one for one in successes if one.age + margin < failure.age]
-        if not _list_uncleared(candidates, failure, later):
+        if all(age + margin < failure.age for age in ages.values()):
             continue
-        possible[failure] = _list_uncleared(candidates, failure, successes)
+        possible[failure] = [candidate for candidate, age in ages.items() if age > failure.age]
         for candidate in possible[failure]:
             # A path counts once, however many of its hostnames and ports fail, and however many sources report it.
             explained.setdefault(candidate, set()).add((*failure.direction, failure.entry))
     faults = []
     for failure, candidates in possible.items():
-        recent = [success for success in successes if _is_current(success, failure)]
+        oldest = failure.age + ROUND_SECONDS
         # What has only just worked remains a suspect, but cannot displace one that has not.
-        untested = [one for one in candidates if not any(_is_cleared(one, failure, success) for success in recent)]
+        untested = [one for one in candidates if successes.find_clearing_age(one, failure) > oldest]
         most = max((len(explained[one]) for one in untested or candidates), default=0)
         suspects = dict.fromkeys(one[0] for one in candidates if len(explained[one]) >= most)
         link: _Candidate = ("link", _identify("link", failure))
-        has_link_worked = any(_is_cleared(link, failure, success) for success in recent)
-        faults.append(ConnectionFault(failure, tuple(suspects), has_link_worked))
+        faults.append(ConnectionFault(failure, tuple(suspects), successes.find_clearing_age(link, failure) <= oldest))
     return faults
+
+
+class _Successes:
+    """The successes by what they have in common with a failure, so that each failure is only compared with a few."""
+
+    def __init__(self, successes: Iterable[Observation]) -> None:
+        self._newest_first: dict[tuple[str, ...], list[Observation]] = defaultdict(list)
+        for one in sorted(successes, key=lambda one: one.age):
+            keys = [("client", one.origin), ("dns", one.origin, one.host), ("link", *one.direction)]
+            keys += [("cluster", one.cluster), ("host", one.cluster, one.host)]
+            for key in (*keys, *(("program", name) for name in one.organizations)):
+                self._newest_first[key].append(one)
+
+    def find_clearing_age(self, candidate: _Candidate, failure: Observation) -> float:
+        """Return the age of the newest success that clears a failure's candidate, or infinity if none does."""
+        related = self._newest_first[_choose_key(candidate, failure)]
+        return next((one.age for one in related if _is_cleared(candidate, failure, one)), math.inf)
+
+
+def _choose_key(candidate: _Candidate, failure: Observation) -> tuple[str, ...]:
+    """Return what a success must share with a failure before `_is_cleared` can be true."""
+    suspect, owners = candidate
+    if suspect == "program":
+        return ("program", *owners)
+    if suspect == "client":
+        return ("client", failure.origin)
+    if suspect == "dns":
+        return ("dns", failure.origin, failure.host)
+    if suspect == "link":
+        return ("link", *failure.direction)
+    return ("cluster", failure.cluster) if failure.outcome in UNCONNECTED else ("host", failure.cluster, failure.host)
 
 
 def _is_current(observation: Observation, other: Observation) -> bool:
@@ -179,13 +210,6 @@ def _identify(suspect: Suspect, failure: Observation) -> frozenset[str]:
     if suspect in _BACKEND:
         return frozenset([failure.cluster, failure.host])
     return frozenset([failure.origin, failure.cluster] if suspect == "link" else [failure.origin])
-
-
-def _list_uncleared(
-    candidates: Sequence[_Candidate], failure: Observation, successes: Iterable[Observation]
-) -> list[_Candidate]:
-    current = [success for success in successes if success.age <= failure.age]
-    return [one for one in candidates if not any(_is_cleared(one, failure, success) for success in current)]
 
 
 def _is_cleared(candidate: _Candidate, failure: Observation, success: Observation) -> bool:
