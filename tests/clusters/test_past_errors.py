@@ -20,7 +20,7 @@ ONE_ERROR = write_calls("Submit", OK=50, Unavailable=1)
 def recount(monkeypatch, tmp_path):
     """A function that recounts after a first sample, and returns the further samples' delays and the new counts."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    monkeypatch.setattr("bevel_tui.clusters.nodes.node_queries._SAMPLE_INTERVAL", 0.3)
+    monkeypatch.setattr("bevel_tui.clusters.nodes.node_polls._SAMPLE_INTERVAL", 0.3)
     server = LoopbackServer()
 
     @contextlib.asynccontextmanager
@@ -66,7 +66,7 @@ async def test_errors_that_start_later_are_seen(recount):
 
 
 async def test_errors_that_were_still_occurring_are_not_remembered(recount, monkeypatch):
-    monkeypatch.setattr("bevel_tui.clusters.nodes.node_queries._MAX_SAMPLING_SECONDS", 0.1)
+    monkeypatch.setattr("bevel_tui.clusters.nodes.node_polls._MAX_SAMPLING_SECONDS", 0.1)
     failed = write_calls("Submit", OK=50, Unavailable=3)
     assert (await recount(ONE_ERROR, failed))[1].recent_failed == 2
     assert (await recount(failed))[0]
@@ -79,7 +79,7 @@ async def test_frequent_errors_are_always_sampled(recount):
 
 
 async def test_a_pending_request_is_looked_at_again_without_a_pause(recount, monkeypatch):
-    monkeypatch.setattr("bevel_tui.clusters.nodes.node_queries._SAMPLE_INTERVAL", 30.0)
+    monkeypatch.setattr("bevel_tui.clusters.nodes.node_polls._SAMPLE_INTERVAL", 30.0)
     (delay,), counts = await recount(write_calls("Submit", 1, OK=50), write_calls("Submit", OK=51))
     assert (delay < 15.0, counts.is_passing) == (True, True)
 

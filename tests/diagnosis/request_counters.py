@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.clusters.nodes.node_queries import add_recent_counts
+from bevel_tui.clusters.nodes.node_samples import add_recent_counts
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import ChangedObject

@@ -6,7 +6,7 @@ import asyncio
 from pathlib import Path
 
 from bevel_tui import api
-from bevel_tui.clusters.nodes import node_queries
+from bevel_tui.clusters.nodes import query_process
 from bevel_tui.diagnosis.health.client_trials import describe_untested, list_trials
 from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -99,7 +99,7 @@ async def test_timeouts_behind_a_slow_api_server_are_no_outage(deployed, monkeyp
     async def time_out(target, program):
         raise TimeoutError
 
-    monkeypatch.setattr(node_queries, "_send_request", time_out)  # the sandbox cannot delay a forwarded stream
+    monkeypatch.setattr(query_process, "_send_request", time_out)  # the sandbox cannot delay a forwarded stream
     async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
         await watching.settled(30.0)
         assert (await query_nodes_once(watching, deployed.network.name)).answer == "no"

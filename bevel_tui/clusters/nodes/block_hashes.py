@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from contextlib import asynccontextmanager, nullcontext
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
@@ -39,6 +39,8 @@ from bevel_tui.system.tasks import gather_all
 _FAILURES = (NotAskedError, ProbeError, OSError, KeyError, ValueError)
 #: fewer than the lowest known quota for streams
 _MAX_OWN_CONNECTIONS = 8
+#: On a busy ledger with many nodes, almost every node reports another height.
+_MAX_LOWER_HEIGHTS = 5
 #: a node, a channel and a block number
 _BlockQuery = tuple[LedgerNode, str, int]
 
@@ -50,10 +52,11 @@ async def add_block_hashes(
     figures: Sequence[LedgerMetrics],
     answers: Sequence[ProcessQueryResult] = (),
     resources: SharedResources | None = None,
+    slots: asyncio.Semaphore | None = None,
 ) -> tuple[LedgerMetrics, ...]:
     """Return `figures` with the hashes of final blocks.
 
-    `answers` are this round's, and `resources` has its open connections.
+    `answers` are this round's, `resources` has its open connections, and `slots` limits its sessions.
     """
     shape = read_shape(network.document)
     reader = platform(shape.network.platform.type).hash_reader() if shape else None
@@ -69,6 +72,7 @@ async def add_block_hashes(
         return tuple(figures)
     known = {(one.organization, one.node): one.activity.hashes for one in answers if one.activity}
     querier = HashQuerier(shape.network, reader, clients, resources, measure_clock_offsets(snapshot), known)
+    querier = replace(querier, slots=slots or querier.slots)
     readings = await querier.compare_blocks(states, figures)
     nodes = {(state.node.organization, state.node.release): state.node for state in states}
     hashed = []
@@ -85,10 +89,14 @@ def keep_uncompared(figures: Sequence[LedgerMetrics], earlier: Sequence[LedgerMe
 
 
 def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unconfirmed: int) -> list[int]:
-    """Return the newest final block that a node should share with each other node, except for the genesis block."""
+    """Return the newest final block that a node should share with each other node, except for the genesis block.
+
+    Of many heights, only the lowest ones and the node's own are used. Any two nodes still have a block to compare.
+    """
     others = (other for other in figures if other.channel == own.channel and other is not own)
     numbers = {min(own.height or 0, other.height or 0) - unconfirmed for other in others}
-    return sorted(number for number in numbers if number > 0)
+    ascending = sorted(number for number in numbers if number > 0)
+    return ascending[:-1][:_MAX_LOWER_HEIGHTS] + ascending[-1:]
 
 
 def _list_narrowing_queries(readings: Mapping[str, ChannelReadings], sent: set[_BlockQuery]) -> Iterator[_BlockQuery]:
@@ -135,7 +143,7 @@ class HashQuerier:
     clock_offsets: Mapping[str, float] = field(default_factory=dict)
     known: Mapping[tuple[str, str], Mapping[int, str]] = field(default_factory=dict)
     public: Mapping[LedgerNode, NodeAccess] = field(default_factory=dict)
-    _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_OWN_CONNECTIONS))
+    slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_OWN_CONNECTIONS))
 
     async def compare_blocks(
         self, states: Sequence[NodeState | NodePod], figures: Sequence[LedgerMetrics]
@@ -227,7 +235,7 @@ class HashQuerier:
         client = self.clients[state.cluster]
         offset = self.clock_offsets.get(state.cluster, 0.0)
         async with (
-            nullcontext() if self.resources else self._slots,
+            self.slots,
             open_node(self.network, state.node, state.pod, client, self.resources, clock_offset=offset) as session,
             asyncio.timeout(2 * self.network.probe.timeout),
         ):

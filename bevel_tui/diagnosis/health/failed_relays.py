@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import product
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, Partners
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.reachability.trace.elimination import ConnectionFault, Observation
 from bevel_tui.records.trace import LOST
 
@@ -14,10 +16,18 @@ RELAY_STEP = "relay"
 
 
 def find_unreached(observations: Sequence[Observation]) -> frozenset[Partners]:
-    """Return the (from, to) pairs of organizations for which no relayed query got a response."""
+    """Return the (from, to) pairs of organizations for which no relayed query got a response.
+
+    A large network is only sampled. If no query arrived from one cluster in another, that counts for all their pairs.
+    """
     relays = [one for one in observations if one.source == "relay"]
-    lost = {one.organizations for one in relays} - {one.organizations for one in relays if one.outcome == "ok"}
-    return frozenset((sender, partner) for sender, partner in lost)
+    lost = {one.organizations for one in relays}
+    for same_way in group_pairs((one.direction, one) for one in relays).values():
+        if all(one.outcome != "ok" for one in same_way):
+            senders, partners = zip(*(one.organizations for one in same_way), strict=True)
+            lost.update(product(set(senders), set(partners)))
+    lost -= {one.organizations for one in relays if one.outcome == "ok"}
+    return frozenset((sender, partner) for sender, partner in lost if sender != partner)
 
 
 def _find_explaining_link(health: Health, partners: Sequence[str], fault: ConnectionFault | None) -> BrokenLink | None:
@@ -39,8 +49,9 @@ def list_unexplained_relays(health: Health) -> list[ConnectionFault]:
 
 
 def describe_failed_relays(health: Health, unreached: Sequence[Partners]) -> str:
-    """Return a clause about the first of these pairs, which states its cause if that is known."""
-    sender, partner = partners = min(unreached)
+    """Return a clause about the first of these pairs that was tested, which states its cause if that is known."""
+    tested = {fault.failure.organizations for fault in health.faults}
+    sender, partner = partners = min(unreached, key=lambda pair: (pair not in tested, pair))
     fault = next((fault for fault in health.faults if fault.failure.organizations == partners), None)
     if broken := _find_explaining_link(health, partners, fault):
         return broken.reason

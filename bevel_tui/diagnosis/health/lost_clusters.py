@@ -77,15 +77,17 @@ def list_expected_peers(peers: Sequence[NodeState], organization: str) -> list[L
     """Return the peers of a channel that an organization's peer count should include.
 
     A count does not say which peer is missing. It is one that cannot be observed, if the organization's forwarded reads
-    reached all the others but not that one.
+    reached all their other targets but not that one.
     """
     reads = [read for state in peers if state.node.organization == organization for read in state.relayed]
     reached = {organization} | {read.partner for read in reads if read.state == "answers"}
+    failed = {read.partner for read in reads} - reached
     unreached = [state for state in peers if state.node.organization not in reached]
-    lost = (
-        unreached if len(reached) > 1 and all(one.state == "unseen" or one.is_unreachable for one in unreached) else []
-    )
-    return [state.node for state in peers if state not in lost]
+    lost = {state.node for state in unreached if state.state == "unseen" or state.is_unreachable}
+    has_other_failure = any(state.node not in lost and state.node.organization in failed for state in unreached)
+    if len(reached) == 1 or has_other_failure:
+        lost = set()
+    return [state.node for state in peers if state.node not in lost]
 
 
 def _list_ledger_holders(health: Health, cluster: str) -> list[NodeState]:

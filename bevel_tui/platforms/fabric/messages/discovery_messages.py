@@ -15,6 +15,8 @@ from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_f
 DISCOVER = "/discovery.Discovery/Discover"
 #: the only error for a missing channel, an invalid identity, and an identity that is not one of the channel's writers
 ACCESS_DENIED = "access denied"
+#: A plan with more layouts would bloat a snapshot, and take a second to read.
+MAX_LAYOUTS = 256
 
 
 class DiscoveredPeer(NamedTuple):
@@ -58,7 +60,10 @@ def read_error(result: bytes) -> str:
 
 
 def read_layouts(result: bytes) -> list[tuple[str, ...]]:
-    """Return the combinations of endorsers in a plan. Each has an MSP ID for every signature that it needs."""
+    """Return the combinations of endorsers in a plan. Each has an MSP ID for every signature that it needs.
+
+    A majority of many organizations has up to 10,000 of them. Reading stops after `MAX_LAYOUTS` + 1.
+    """
     descriptor = read_bytes(result, 3, 1)
     # a group stands for one principal of the policy, so all its peers belong to the same MSP
     msps = {group: read_text(peers, 1, 3, 1) for group, peers in _read_map(descriptor, 2)}
@@ -68,6 +73,8 @@ def read_layouts(result: bytes) -> list[tuple[str, ...]]:
         for entry in read_fields(layout).get(1, ()):
             signers += [msps.get(read_text(entry, 1), "")] * min(read_number(entry, 2), 1000)
         layouts.add(tuple(sorted(signers)))
+        if len(layouts) > MAX_LAYOUTS:
+            break
     return sorted(layouts)
 
 
