@@ -120,6 +120,22 @@ def test_another_operators_validator_is_identified_by_the_list_of_peers():
     assert root.remedy == "Ask the operator of mill to check that mill/validator-mill-2 is running and reachable."
 
 
+def test_another_operators_validator_is_missed_right_after_our_deployment():
+    network = seen_by(read_shape(describe_network(*NETWORK).document).network, ["bank"])
+    facts = build_network_facts(network, dump(network))
+    addresses = {"validator-mill-2.north.example.test": OURS[5]}
+    snapshot = observe(
+        make_blocks(absent=OURS[5:]), lambda node: {"peer_addresses": addresses}, hidden=["west", "north"]
+    )
+    rendered = (key.split("/") for step in facts.steps if step.cluster == "east" for key in step.renders)
+    namespace, name = next(key[1:] for key in rendered if key[0] == "Job")
+    status = {"completionTime": JUST_NOW, "conditions": [{"type": "Complete", "status": "True"}]}
+    job = {"kind": "Job", "metadata": {"name": name, "namespace": namespace}, "status": status}
+    (east,) = snapshot.clusters
+    snapshot = replace(snapshot, clusters=(replace(east, objects={**east.objects, "Job": (job,)}),), networks=(facts,))
+    assert [seat.name for seat in read_facts(snapshot).validators.missing] == ["mill/validator-mill-2"]
+
+
 def test_a_partner_that_proposes_blocks_counts_as_a_vote():
     facts = read_facts(observe(make_blocks((*OURS, STRANGER))))
     assert [(node.release, one.answer) for node, one in facts.testimony.items()] == [(STRANGER, "yes")]

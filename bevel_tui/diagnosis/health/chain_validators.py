@@ -141,11 +141,13 @@ def list_voted_out(shape: LedgerShape, states: Sequence[NodeState]) -> list[Node
 
 
 def _build_seat(address: str, state: NodeState | None, blocks: Sequence[BlockSummary]) -> Seat:
+    # The time for which our own deployment may have disturbed a node does not apply to another operator's.
+    settled = 0.0 if state is None or state.is_external else state.settled
     missed = 0
     for previous, block in pairwise(blocks):
         if block.proposer == address or address not in block.validators:
             missed = 0
-        elif address in _list_skipped(previous, block) and (state is None or previous.time >= state.settled):
+        elif address in _list_skipped(previous, block) and previous.time >= settled:
             missed += 1
     has_proposed = any(block.proposer == address for block in blocks)
     return Seat(address, state, state is not None, missed, has_proposed)
