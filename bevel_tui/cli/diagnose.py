@@ -15,7 +15,7 @@ from bevel_tui import api
 from bevel_tui.api.diagnosis import enable_read_ahead, read_pods
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.commands import CHECK, spell_preset
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.system.tasks import run_blocking
 
@@ -68,6 +68,7 @@ def command(
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.pager import paged
+    from bevel_tui.views.exit_codes import choose_diagnose_exit_code
     from bevel_tui.views.snapshots.one_network import select_network
 
     if save is not None:
@@ -86,7 +87,7 @@ def command(
             status.print_diagnosis(printer, snapshot, diagnosis, kubeconfig=kubeconfig, wide=output == "wide")
             if no_checks and not diagnosis.findings:
                 printer.line(f"Addresses were not checked (--no-checks). To test them, run {CHECK.spell()}.")
-    return exit_code(snapshot, diagnosis)
+    return choose_diagnose_exit_code(snapshot, diagnosis)
 
 
 def adapt_to_preset(diagnosis: Diagnosis, snapshot: Snapshot, preset: str | None) -> Diagnosis:
@@ -176,11 +177,3 @@ def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
     ledgers = list_ledger_lines(snapshot)
     text = to_json(explanation, clusters=clusters, ledgers=ledgers, open_work=describe_open_work(snapshot))
     sys.stdout.write(text + "\n")
-
-
-def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:
-    """Return exit code 3 if no cluster was usable, 7 if any finding is an error, and 0 otherwise."""
-    if snapshot.clusters and all(cluster.access.state != "ok" for cluster in snapshot.clusters):
-        return ExitCode.CLUSTER
-    has_errors = any(finding.severity == "error" for finding in diagnosis.findings)
-    return ExitCode.FINDINGS if has_errors else ExitCode.OK

@@ -23,8 +23,9 @@ class ExitCode(IntEnum):
     TIMEOUT = 4  #: the time limit was exceeded
     UNREACHABLE = 5  #: deployed, but a reachability check failed
     CHANGES = 6  #: `plan --exit-code`: something would change
-    FINDINGS = 7  #: `diagnose`: a problem was found; `certificates --exit-code`: a certificate expires soon
+    FINDINGS = 7  #: `diagnose`, `status`: a problem was found; `certificates --exit-code`: a certificate expires soon
     WAITING = 8  #: `deploy`: this operator's part is done, and other operators must act before it can finish
+    UNKNOWN = 9  #: `status`: no fault was found, but the ledger was not seen to work, or is not deployed yet
     INTERRUPTED = 130  #: Ctrl-C
 
 

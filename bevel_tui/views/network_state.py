@@ -1,7 +1,7 @@
 """Determine a network's overall state, along with its badge, status sentence and next action.
 
 The start screen, the dashboard, `status` and the end of a run all show this value, so they always agree. The state
-tells the user what to do next. It does not affect exit codes, which are based on findings and checks.
+tells the user what to do next. A running or waiting deployment explains a state, but never hides an outage.
 """
 
 from __future__ import annotations
@@ -190,6 +190,11 @@ def evaluate_networks(
     }
 
 
+def are_all_healthy(states: Mapping[str, NetworkState]) -> bool:
+    """Return whether there is a network, and each one is Healthy."""
+    return {state.name for state in states.values()} == {"running"}
+
+
 def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
     """Return the names of the networks whose last run did not finish."""
     return [name for name, state in states.items() if state.is_unfinished]
@@ -205,12 +210,8 @@ def explain_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> CauseList:
 
 def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
     network = snapshot.networks[0]
-    if is_run_active(snapshot, network.name) and not evaluate_health(snapshot, network).is_down:
-        domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
-        if domains:
-            return replace(_describe_awaited_records(domains), has_waiting_run=True)
-        waits = find_open_work(snapshot, network).waits
-        return NetworkState("deploying", describe_waits("A bevel-tui run", waits)) if waits else _DEPLOYING
+    if is_run_active(snapshot, network.name):
+        return _evaluate_changing(snapshot, diagnosis)
     if is_stopped(snapshot, network):
         return _describe_stopped(snapshot, network)
     if not may_be_deployed(snapshot, network):
@@ -231,11 +232,32 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     return _describe_unfinished(health) if was_cut_short and state.name == "running" else state
 
 
+def _evaluate_changing(snapshot: Snapshot, diagnosis: Diagnosis) -> NetworkState:
+    """Return the state of a network whose Lease a run holds."""
+    network = snapshot.networks[0]
+    health = evaluate_health(snapshot, network)
+    if health.has_outage:
+        return _evaluate_deployed(snapshot, diagnosis, health, is_asking=False)
+    domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
+    if domains:
+        return replace(_describe_awaited_records(domains), has_waiting_run=True)
+    activity = describe_run(snapshot, network)
+    if health.answer != "yes":
+        return NetworkState("deploying", activity)
+    return NetworkState("deploying", f"Ledger {describe_answer(health)}, and {activity[0].lower()}{activity[1:]}")
+
+
+def describe_run(snapshot: Snapshot, network: NetworkFacts) -> str:
+    """Return a sentence without a full stop about the run that holds a network's Lease."""
+    waits = find_open_work(snapshot, network).waits
+    return describe_waits("A bevel-tui run", waits) if waits else _DEPLOYING.sentence
+
+
 def _evaluate_awaiting(
     snapshot: Snapshot, diagnosis: Diagnosis, health: Health, waits: Sequence[OperatorWait]
 ) -> NetworkState:
     """Return the state of a network whose deployment needs other operators. A fault takes priority over the wait."""
-    is_down = (health.is_down or bool(health.blocked)) and not is_start_awaited(snapshot, snapshot.networks[0])
+    is_down = health.has_outage and not is_start_awaited(snapshot, snapshot.networks[0])
     if is_down or list_faults(diagnosis.roots):
         return _evaluate_deployed(snapshot, diagnosis, health, is_asking=False)
     if health.answer != "yes":

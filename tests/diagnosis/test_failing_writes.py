@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.cli.diagnose import exit_code
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.messages.failed_connections import classify_connection_error
 from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.errors import describe_exception
+from bevel_tui.views.exit_codes import choose_diagnose_exit_code
 
 REVOKED_SERIAL = "29dceb9fedfa8e7817659df7a4c4d6e89c7ff518"
 GATEWAY_LOG = "ingress-controller/haproxy-ingress-mfdrh/haproxy-ingress"
@@ -52,7 +52,7 @@ def test_a_revoked_user_is_named_with_or_without_traffic(is_idle):
 def test_a_changed_node_that_has_accepted_nothing_blocks_its_organization(is_changed, code):
     snapshot = load_real("besu-account-allowlist")
     snapshot = snapshot if is_changed else change_west(snapshot, changed=())
-    assert exit_code(snapshot, diagnose(snapshot)) == code
+    assert choose_diagnose_exit_code(snapshot, diagnose(snapshot)) == code
 
 
 def test_a_copied_key_only_costs_the_vote_of_the_node_without_peers():
@@ -66,7 +66,7 @@ def test_a_copied_key_only_costs_the_vote_of_the_node_without_peers():
 
 def test_a_client_that_keeps_using_a_replaced_key_is_no_error():
     snapshot = set_serial(load_real("fabric-revoked-user"), "1234")
-    assert exit_code(snapshot, diagnose(snapshot)) == 0
+    assert choose_diagnose_exit_code(snapshot, diagnose(snapshot)) == 0
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_rejections_are_an_error_only_if_the_network_causes_them(message, age, c
     logs = {"carrier-net/fabric-peernode-peer0-0/peer0": (write_line(snapshot, age, message),)}
     answers = tuple(replace(one, configurations=()) for one in snapshot.answers)
     snapshot = replace(change_west(snapshot, logs=logs), answers=answers)
-    assert exit_code(snapshot, diagnose(snapshot)) == code
+    assert choose_diagnose_exit_code(snapshot, diagnose(snapshot)) == code
 
 
 @pytest.mark.parametrize(

@@ -232,13 +232,14 @@ def test_an_outage_only_ends_with_a_new_block(height, answer):
     assert (outage.answer, read_health(ready, outage).answer) == ("no", answer)
 
 
-def test_a_run_does_not_hide_an_outage_that_began_before_it():
+@pytest.mark.parametrize(("height", "answer"), [(23, "no"), (0, "unknown")])
+def test_a_first_deployment_only_explains_a_ledger_that_has_never_had_a_block(height, answer):
     snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
+    snapshot = replace(snapshot, ledgers=tuple(replace(one, height=height) for one in snapshot.ledgers))
     lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
     east, west = snapshot.clusters
     changing = replace(snapshot, clusters=(replace(east, objects={**east.objects, "Lease": (lease,)}), west))
-    assert read_health(changing).is_changing
-    assert read_health(changing, read_health(snapshot)).answer == "no"
+    assert read_health(changing).answer == answer
 
 
 # ---------------------------------------------------------------- endorsement

@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.open_work import find_open_work, has_exchange
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.commands import CHECK, DEPLOY, CommandAccess, bevel_tui_command
+from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.network import Network
@@ -38,9 +39,16 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.fixes import list_fixes
 from bevel_tui.views.board.model import Board
 from bevel_tui.views.board.running_network import build_board
+from bevel_tui.views.exit_codes import choose_status_exit_code
 from bevel_tui.views.findings.brief_cause import shorten_cause
 from bevel_tui.views.findings.problems import list_difference_paragraphs
-from bevel_tui.views.network_state import NextAction, evaluate_networks, explain_networks, has_failed_checks
+from bevel_tui.views.network_state import (
+    NextAction,
+    describe_run,
+    evaluate_networks,
+    explain_networks,
+    has_failed_checks,
+)
 from bevel_tui.views.other_operators import (
     describe_age,
     describe_continuation,
@@ -51,11 +59,12 @@ from bevel_tui.views.other_operators import (
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
 from bevel_tui.views.snapshots.one_network import select_network
-from bevel_tui.views.snapshots.overview import Overview, overview
+from bevel_tui.views.snapshots.overview import Overview, State, overview
 
 JSON_VERSION = 1
 #: the width of a cause's mark and number, and of the label of a single fix
 _INDENT = 5
+_JSON_STATES: dict[ExitCode, State] = {ExitCode.FINDINGS: "failed", ExitCode.UNKNOWN: "unknown"}
 _DRIFT_FIELDS = ("kind", "namespace", "name", "release", "fields", "by", "when")
 
 _REPEAT_CHECKS = NextAction("Deploy", "deploy", "The last deployment's checks failed. To repeat them")
@@ -181,6 +190,8 @@ def _print_next_steps(printer: TextStream, snapshot: Snapshot, situation: Situat
     state = situation.state
     if not situation.is_changing:
         _print_open_work(printer, snapshot, situation, kubeconfig)
+    elif state.is_about_ledger:
+        printer.start_section(printer.sign("running"), f"{describe_run(snapshot, snapshot.networks[0])}.")
     actions = [] if state.is_about_ledger or state.name == "awaiting" else [state.action]
     if state.name == "running" and has_failed_checks(snapshot, snapshot.networks[0]):
         actions.append(_REPEAT_CHECKS)
@@ -247,7 +258,10 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
     `causes`, `drift`, `fatal_losses`, `corrections`, `advisories`, `open_work` and `problems` (a count).
     """
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
-    document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
+    state = overview.state
+    if state == "ok":  # the clusters' rows only count objects and findings
+        state = _JSON_STATES.get(choose_status_exit_code(snapshot, diagnosis), state)
+    document = {"version": JSON_VERSION, "state": state, **dataclasses.asdict(overview), "problems": problems}
     document["network_states"] = {name: state.name for name, state in evaluate_networks(snapshot, diagnosis).items()}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
     document["causes"] = describe_causes(explain_networks(snapshot, diagnosis))

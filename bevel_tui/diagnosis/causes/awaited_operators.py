@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.own_services import list_unstarted_channels
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_fully_applied
 from bevel_tui.diagnosis.relations.open_work import find_open_work, is_first_deployment_open
 from bevel_tui.records.findings import FindingDraft
@@ -23,8 +25,8 @@ _WITHOUT_PARTNERS = frozenset({"LEDGER-ISOLATED", "LEDGER-PEERS", "LEDGER-VOTERS
 
 
 def is_start_awaited(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Return whether the wait for other operators explains an outage for which the diagnosis has no error."""
-    return bool(_find_expected_codes(snapshot, network))
+    """Return whether a first deployment's wait explains an outage for which the diagnosis has no error."""
+    return bool(find_open_work(snapshot, network).waits) and is_first_deployment_open(snapshot, network)
 
 
 def drop_awaited_findings(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> list[FindingDraft]:
@@ -52,5 +54,7 @@ def _find_expected_codes(snapshot: Snapshot, network: NetworkFacts) -> frozenset
     codes = _BEFORE_JOINING if is_first else frozenset()
     if not started:  # the nodes of a network that has worked may just not respond
         return codes | _WITHOUT_QUORUM | _WITHOUT_PARTNERS if is_first else codes
-    stopped = {count.service.channel for count in evaluate_health(snapshot, network).quorums if count.answer == "no"}
-    return codes | _WITHOUT_QUORUM if stopped and stopped.isdisjoint(started) else codes
+    shape = read_shape(network.document)
+    health = evaluate_health(snapshot, network)
+    has_new_channel = shape is not None and bool(list_unstarted_channels(shape, health.nodes))
+    return codes | _WITHOUT_QUORUM if has_new_channel and not health.stopped else codes

@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.explanation.model import CauseList, CauseLocation, Caus
 from bevel_tui.diagnosis.health.broken_path import list_path_nodes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.rules.outages import PARTITION
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -66,6 +67,8 @@ def _add_effects_by_network(
 def _choose_role(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Finding]) -> CauseRole:
     """Return a group's role. A warning only explains an unhealthy ledger if no error does."""
     root = roots[0]
+    if root.code == PARTITION and root.cluster in snapshot.external:  # a firewall on the way would look the same
+        return "suspect"
     if root.severity == "error":
         return "cause" if list_faults([root]) else "warning"
     if root.code in list_codes("idle-node"):

@@ -28,6 +28,8 @@ _NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})
 def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
     """Return the location of one of a network's root causes."""
     health = evaluate_health(snapshot, network)
+    if root.code == PARTITION and root.cluster in health.suspected_gateways:
+        return CauseLocation(root, "gateway", root.cluster)
     links = _list_links(health) if root.code == PARTITION else _list_suspected_links(health, root)
     if root.code == LINK_FINDING:
         links = list_recorded_directions(snapshot, network, root)

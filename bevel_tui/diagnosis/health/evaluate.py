@@ -22,8 +22,10 @@ from bevel_tui.diagnosis.health.model import (
     rank_availability,
 )
 from bevel_tui.diagnosis.health.observations import find_hanging_links, list_observations
+from bevel_tui.diagnosis.health.own_services import list_own_services
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
 from bevel_tui.diagnosis.health.partitions import add_cuts
+from bevel_tui.diagnosis.health.partner_gateways import list_gateway_faults
 from bevel_tui.diagnosis.health.paths import PathEvaluator, list_other_ledgers
 from bevel_tui.diagnosis.health.peer_counts import count_seen, list_connected_clusters, list_peer_reports
 from bevel_tui.diagnosis.health.stalls import (
@@ -34,7 +36,8 @@ from bevel_tui.diagnosis.health.stalls import (
 )
 from bevel_tui.diagnosis.health.summary import describe_restriction, list_tolerated_nodes, summarize_verdict
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
-from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_run_active, is_stopped
+from bevel_tui.diagnosis.relations.open_work import is_first_deployment_open
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.reachability.trace.elimination import eliminate
@@ -158,13 +161,14 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts, previous: Healt
     shape = read_shape(network.document)
     if shape is None or not shape.nodes:
         return Health("unknown", "the snapshot has no information about the nodes")
+    shape = replace(shape, services=list_own_services(snapshot, network, shape))
     health = judge_snapshot(snapshot, network, shape, previous.verdict if previous else None)
     joins_chain = shape.network.platform.joins_chain
     without_faults = Health("no", "", health.nodes, channels=health.channels, is_joined=joins_chain)
     if is_stopped(snapshot, network):
         return replace(without_faults, reason="the network is stopped")
     if is_run_active(snapshot, network.name):
-        if _may_be_caused_by_run(health, previous):
+        if _is_explained_by_run(snapshot, network, health):
             reason = "a bevel-tui run is changing the network"
             return replace(without_faults, answer="unknown", reason=reason, is_changing=True, verdict=health.verdict)
     elif {state.state for state in health.nodes if state.node.managed} == {"absent"}:
@@ -187,6 +191,7 @@ def _examine_paths(
     if not list_other_ledgers(snapshot) and not health.is_joined:
         health = add_cuts(snapshot, shape, health, observations)
         health = replace(health, hanging_links=find_hanging_links(snapshot, network, health))
+        health = replace(health, gateway_faults=list_gateway_faults(health, observations))
     health = replace(health, stuck_pools=list_stuck_pools(shape, health.nodes))
     return health, frozenset() if is_only_lossy(health) else find_unreached(observations)
 
@@ -207,11 +212,18 @@ def _explain_stall(snapshot: Snapshot, shape: LedgerShape, health: Health) -> He
     )
 
 
-def _may_be_caused_by_run(health: Health, previous: Health | None) -> bool:
-    """Return whether an active run may explain a fault. It does not explain an outage that began before it."""
-    if health.answer == "no" and previous is not None and previous.is_down:
+def _is_explained_by_run(snapshot: Snapshot, network: NetworkFacts, health: Health) -> bool:
+    """Return whether an active run explains why the ledger is not seen to work. It never hides an outage.
+
+    In a first deployment, clients cannot write until the end, so only a ledger that has begun to order can have one.
+    """
+    if not health.has_outage:
+        return health.answer != "yes" or health.is_split
+    if has_inventory(snapshot, network.name) and not is_first_deployment_open(snapshot, network):
         return False
-    return health.answer != "yes" or health.is_split or bool(health.blocked)
+    return not any(
+        count.service.kind == "consensus" and count.answer == "no" and count.height for count in health.quorums
+    )
 
 
 def _note_unqueried_nodes(health: Health) -> Health:

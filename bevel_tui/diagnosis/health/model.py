@@ -253,6 +253,7 @@ class Health:
     - `cuts`: the directions in which the nodes of one cluster have no connection to those of another.
     - `failed_links`: the `cuts` in which a connection was seen to fail between the clusters.
     - `hanging_links`: the directions in which connections open, but large packets seem to be lost.
+    - `gateway_faults`: the `faults` for which another operator's gateway is the suspect.
     - `has_unused_links`: nodes have lost their peers in another cluster, although new connections arrive there.
     - `dns_failures`: the clusters whose nodes have lost contact and cannot resolve names.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
@@ -264,7 +265,7 @@ class Health:
     - `has_grown_rounds`: the validators lost their quorum, and although enough are connected again, they are in
       different rounds.
     - `is_asking`: the answer is unknown only because running nodes have not been queried yet.
-    - `is_changing`: the answer is unknown because a run holds the Lease.
+    - `is_changing`: the answer is unknown while a run holds the Lease, so the run may be the reason.
     """
 
     answer: Answer
@@ -280,6 +281,7 @@ class Health:
     cuts: frozenset[Direction] = frozenset()
     failed_links: frozenset[Direction] = frozenset()
     hanging_links: frozenset[Direction] = frozenset()
+    gateway_faults: tuple[ConnectionFault, ...] = field(default=(), repr=False)
     has_unused_links: bool = False
     dns_failures: tuple[str, ...] = ()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
@@ -312,6 +314,19 @@ class Health:
         return self.answer == "no" and bool(self.verdict.nodes)
 
     @property
+    def has_outage(self) -> bool:
+        """Whether a deployed ledger is known to be unusable, for everyone or for one organization."""
+        return self.is_down or bool(self.blocked)
+
+    @property
+    def is_proven(self) -> bool:
+        """Whether the ledger was seen to work, and nothing suggests that the clients of one of our organizations fail."""
+        own = {state.node.organization for state in self.nodes if state.node.managed}
+        doubted = {link.state.node.organization for link in self.broken_links if link.is_unconfirmed}
+        clients = (verdict for name, verdict in self.organizations.items() if name in own & doubted)
+        return self.answer == "yes" and all(verdict.answer == "yes" for verdict in clients)
+
+    @property
     def may_work_elsewhere(self) -> bool:
         """Whether the ledger is only known to be down for our clients, because unseen voters could form a quorum."""
         return self.answer == "no" and any(count.may_work_elsewhere for count in self.verdict.quorums)
@@ -325,7 +340,12 @@ class Health:
         is_explained = self.failed_nodes or self.has_connected_quorum or self.unknown_voters
         if is_explained or not (self.is_consensus_down or is_short) or not all(one.is_external for one in unproven):
             return self.failed_nodes
-        return unproven
+        return tuple(state for state in unproven if state.cluster in self.suspected_gateways) or unproven
+
+    @property
+    def suspected_gateways(self) -> frozenset[str]:
+        """The other operators' clusters whose gateways fail for our nodes, while other clusters can be reached."""
+        return frozenset(fault.failure.cluster for fault in self.gateway_faults)
 
     @property
     def sentence(self) -> str:

@@ -30,6 +30,7 @@ from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.rules.commit_delays import explain_commit_delay
 from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork, advise_on_state
+from bevel_tui.diagnosis.rules.partner_gateways import report_partner_gateways
 from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
@@ -129,6 +130,8 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
         yield from relay_findings
         if health.hanging_links and (health.is_split or not (health.stopped or health.blocked)):
             yield _report_hanging_links(network, health)
+        elif _is_gateway_only_suspect(health):
+            yield from report_partner_gateways(PARTITION, network, health)
         elif health.is_split:
             yield _report_partition(network, health)
         elif health.stuck_pools:
@@ -145,6 +148,13 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
             yield _report_inactive_voters(network, health)
         if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.unknown_voters):
             yield _report_rounds(network, health)
+
+
+def _is_gateway_only_suspect(health: Health) -> bool:
+    """Return whether other operators' gateways explain every cut, and no node of ours has stopped the ledger."""
+    gateways = health.suspected_gateways
+    has_own_failure = any(not state.is_external for state in health.failed_nodes)
+    return bool(gateways) and not has_own_failure and all(gateways.intersection(cut) for cut in health.cuts)
 
 
 def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:

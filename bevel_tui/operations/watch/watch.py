@@ -149,6 +149,8 @@ class Watching:
         self.nodes: dict[str, NodeAnswers] = {}
         #: the voters that each network's ledger reports; only set while its consensus appears to have stopped
         self.voters: dict[str, tuple[ListedVoters, ...]] = {}
+        #: the networks whose Lease a run held at the last snapshot
+        self._changing: set[str] = set()
         #: cached, because every snapshot resolves the contexts several times and each lookup searches for kubeconfig
         #: files
         self._choose_way = cache(ContextChoice.to)
@@ -325,7 +327,10 @@ class Watching:
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
         if is_run_active(snapshot, network.name):
             self.checks.record_deployment(network.name)
-            self.nodes.pop(network.name, None)  # the responses would be stale by the time the run finishes
+            self._changing.add(network.name)
+        elif network.name in self._changing:  # the nodes were last queried before the run had finished
+            self._changing.remove(network.name)
+            self.nodes.pop(network.name, None)
             self.voters.pop(network.name, None)
         elif is_stopped(snapshot, network):  # it may have stopped since the last checks
             self.checks.forget(network.name)

@@ -6,7 +6,6 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli.diagnose import exit_code
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.defaults import assume_running
@@ -14,6 +13,7 @@ from bevel_tui.operations.deploy.probe.access_check import check_access
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.views.exit_codes import choose_diagnose_exit_code
 from bevel_tui.views.network_state import evaluate_networks, explain_networks
 from tests.laws.cluster_model import ClusterModel
 from tests.network.smallest_presets import EXISTING, RANGES, write
@@ -29,7 +29,12 @@ async def read_status(network, options):
     diagnosis = api.diagnose(snapshot)
     faults = [cause.finding.code for cause in explain_networks(snapshot, diagnosis).faults]
     is_unchosen = any(finding.code == "ACCESS-UNCHOSEN" for finding in diagnosis.findings)
-    return exit_code(snapshot, diagnosis), is_unchosen, evaluate_networks(snapshot, diagnosis)["trade"].name, faults
+    return (
+        choose_diagnose_exit_code(snapshot, diagnosis),
+        is_unchosen,
+        evaluate_networks(snapshot, diagnosis)["trade"].name,
+        faults,
+    )
 
 
 async def run_check(network, options):

@@ -34,10 +34,18 @@ def judge_ledger(evidence: Evidence, previous: Verdict | None = None) -> Verdict
     nodes = {}
     for node, state in members.states.items():
         nodes[node] = (*_judge_place_in_quorums(members, quorums, state), *members.findings[node])
-    clients = {name: judge_clients(members, quorums, senders, own) for name, own in list_entry_nodes(evidence).items()}
+    clients = {}
+    for name, entries in list_entry_nodes(evidence).items():
+        clients[name] = judge_clients(members, _select_used(evidence, quorums, entries[0]), senders, entries)
     if clients and all(client.answer == "no" for client in clients.values()):
         quorums = [_discount_unreachable(evidence, count) for count in quorums]
     return Verdict(nodes, tuple(quorums), clients)
+
+
+def _select_used(evidence: Evidence, quorums: Sequence[QuorumCount], entry: NodeState) -> list[QuorumCount]:
+    """Return the quorums that the clients of a node depend on, which leaves out the channels that it is not in."""
+    channels = evidence.metrics.list_channels(entry.node) if evidence.metrics else ()
+    return [count for count in quorums if not channels or count.service.channel in channels]
 
 
 def _discount_unreachable(evidence: Evidence, count: QuorumCount) -> QuorumCount:
