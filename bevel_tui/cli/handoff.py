@@ -12,6 +12,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.errors import BevelError, Code
@@ -40,8 +41,9 @@ def command() -> None:
 @options.preset
 @click.option("--rotate", is_flag=True, help="Change to a new key that the old one signs. The preset stays as it is.")
 @click.option("--replace", is_flag=True, help="Discard a leaked key. The other operators must agree on the new one.")
+@options.yes
 @options.kubeconfig
-def create_key(preset: str | None, rotate: bool, replace: bool, kubeconfig: str | None) -> None:
+def create_key(preset: str | None, rotate: bool, replace: bool, yes: bool, kubeconfig: str | None) -> None:
     """Create your organization's signing key in its cluster, and print its entry for the preset. An existing key is kept.
 
     \b
@@ -51,6 +53,9 @@ def create_key(preset: str | None, rotate: bool, replace: bool, kubeconfig: str 
     if rotate and replace:
         raise click.UsageError("--rotate cannot be combined with --replace.")
     network = options.load_network(preset, decide=False)
+    if replace:
+        loss = "The others reject your bundles until they have all deployed a preset with the new key."
+        confirm("Discard your signing key?", yes=yes, details=(loss,))
     change: KeyChange = "rotate" if rotate else "replace" if replace else "create"
     keys = asyncio.run(api.create_signing_keys(network, change, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
     if network.consortium is None and network.organizations[0].managed:

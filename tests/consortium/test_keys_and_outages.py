@@ -72,6 +72,16 @@ async def test_keys_are_rotated_restored_and_replaced(tmp_path):
         assert (await consortium.deploy("carrier")).code == Code.SIGNING_KEY  # the ledger knows its earlier self
 
 
+@in_virtual_time
+async def test_a_key_is_only_replaced_after_a_confirmation(tmp_path):
+    async with start_consortium(tmp_path, describe_besu(PAIR)) as consortium:
+        agreed = consortium.keys["maker"]
+        assert (await consortium.run("maker", "handoff key --preset PRESET --replace")).code == 2
+        assert agreed in (await consortium.run("maker", "handoff key --preset PRESET")).output
+        replaced = await consortium.run("maker", "handoff key --preset PRESET --replace --yes")
+        assert (replaced.code, agreed in replaced.output) == (0, False)
+
+
 @pytest.mark.repeated
 @in_virtual_time
 async def test_an_exchange_that_is_down_delays_an_edit_and_loses_nothing(tmp_path):
