@@ -514,7 +514,7 @@ class _ClusterChecks:
             result = await probe
         except ProbeError as error:
             return self._describe_failure(check, endpoint, error)
-        status: CheckStatus = "warning" if result.warning else "ok"
+        status: CheckStatus = "skipped" if result.is_unproven else "warning" if result.warning else "ok"
         return CheckOutcome(
             status, result.words, result.evidence, result.remedy, result.phases, code=result.code, facts=result.facts
         )

@@ -28,6 +28,8 @@ class ProtocolProbe(NamedTuple):
     alpn: tuple[str, ...] = ("http/1.1",)
     #: reads the result's facts from a forwarded port, for an endpoint with a `metrics_pod`
     read_facts: Callable[[Target], Coroutine[object, object, dict[str, str]]] | None = None
+    #: whether a working component may close a new connection at once
+    is_throttled: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ import contextlib
 import pytest
 
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.peer_ports import greet_peer, probe_rlpx
+from bevel_tui.reachability.protocols.peer_ports import greet_peer, probe_rlpx, probe_throttled_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from tests.virtual_clock import run_in_virtual_time
 
@@ -77,6 +77,23 @@ def test_server_that_only_greets_the_idle_connection_passes():
     async def greet():
         async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
             target = Target("node.test", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 5.0)
-            return await greet_peer(target, {}, is_rlpx=False)
+            return await greet_peer(target, {}, "stream")
 
     assert run_in_virtual_time(greet())
+
+
+def test_goquorum_port_is_unproven_while_the_node_turns_connections_away():
+    accepted = []
+
+    async def serve(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            if not accepted:
+                accepted.append(writer)
+                await node(reader, writer)
+
+    async def probe_twice():
+        async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+            target = Target("node.test", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 5.0)
+            return [(await probe_throttled_rlpx(None, target, None)).is_unproven for _ in range(2)]
+
+    assert run_in_virtual_time(probe_twice()) == [False, True]

@@ -108,6 +108,7 @@ PLATFORM = describe_platform(
     existing_releases=ExistingReleases(preset_values={"besu-node": ("image.besu.tag",)}),
     modules={
         **MODULES,
+        "checks": "bevel_tui.platforms.besu.checks",
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "planner": "bevel_tui.platforms.besu.planner",

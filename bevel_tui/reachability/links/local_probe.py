@@ -51,7 +51,7 @@ async def send_request(protocol: str, target: Target) -> PortReading:
     try:
         await connection_probes.tcp(target)
         is_connected = True
-        if protocol in PEER_PROTOCOLS and await greet_peer(target, {}, is_rlpx=protocol == "rlpx"):
+        if protocol in PEER_PROTOCOLS and await greet_peer(target, {}, protocol):
             return PortReading("ok", target.host)
         if protocol in ("https", "tls"):
             facts = (await tls(target, None)).facts

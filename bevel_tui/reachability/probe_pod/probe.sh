@@ -121,8 +121,9 @@ greet() { # protocol, address, port, seconds; the test of protocols/peer_ports.p
   case "$1,$reply" in
     *',|1.'|'stream,|28.') ;; # curl cannot send it, or the node need not react
     *',|28.') word=silent ;;
-    *',|'*) send tcp "$2" "$2" "$3" 0.5; [ "$word" = ok ] || word=closed ;;
-    rlpx,*|*,HTTP*) word=answer ;;
+    *',|'*) send tcp "$2" "$2" "$3" 0.5
+      case "$word,$1" in ok,*) ;; *,rlpx) word=connected ;; *) word=closed ;; esac ;;
+    rlpx*,*|*,HTTP*) word=answer ;;
     *) word=ok ;;
   esac
 }
@@ -204,7 +205,7 @@ open_port() { # protocol, port, address, seconds; sets `word` and `found`
   [ "$word" = connected ] || return
   case "$1" in
     tls) read_certificate "$2" "$3" "$host" ;;
-    rlpx|stream) ! have curl || greet "$1" "$3" "$2" "$4" ;;
+    rlpx*|stream) ! have curl || greet "$1" "$3" "$2" "$4" ;;
   esac
 }
 knock() { # protocol:port, address, seconds; sets `word` and `name`

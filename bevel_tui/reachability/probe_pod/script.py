@@ -106,7 +106,7 @@ class LinkProbe:
     """A test of a gateway's ports, at the addresses of `host`.
 
     Each of `ports` has a protocol: tcp only connects, tls reads the certificate, http and https send a request that
-    fills a whole packet, and rlpx and stream test a peer port (see `protocols.peer_ports`). rpc is like http, but fails
+    fills a whole packet, and each of `protocols.peer_ports.PEER_PROTOCOLS` tests a peer port. rpc is like http, but fails
     on status 404, which only a gateway without the route returns. The test first waits up to `wait_seconds` for the first port to respond.
     """
 

@@ -158,7 +158,7 @@ class ProbeResult:
     """A successful probe, with a one-sentence summary, evidence, and the duration of each phase in seconds.
 
     If `warning` is set, `code` identifies the issue. `facts` are compared across clusters (chain ID, genesis,
-    certificate).
+    certificate). `is_unproven` means that the probe has shown neither a fault nor a working component.
     """
 
     words: str
@@ -168,3 +168,4 @@ class ProbeResult:
     facts: dict[str, str] = field(default_factory=dict)
     code: str | None = None
     remedy: str | None = None
+    is_unproven: bool = False

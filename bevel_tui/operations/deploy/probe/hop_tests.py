@@ -235,6 +235,8 @@ class HopTests:
                 self._reasons[hop] = "the probe pod has no result" if log else "the probe pod could not run"
             elif outcome in UNCONNECTED and (has_egress_policy or policies.list_blocking(probe_pod, pod, port)):
                 self._reasons[hop] = "a NetworkPolicy excludes the probe pod"
+            elif outcome == "closed" and self._request.probe.is_throttled:
+                self._reasons[hop] = "a working node may also close the connection"
             else:
                 self._attempts[hop].append(
                     HopAttempt("pod", f"{probe.address}:{probe.port}", outcome, pod.pod_spec.node_name)
