@@ -19,6 +19,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.client_trials import ClientTrial
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.measurements import Measurements
+from bevel_tui.records.node_dials import NodeDial
 from bevel_tui.records.node_traits import PodReading, RevisionImage
 from bevel_tui.records.objects import (
     KubeEvent,
@@ -528,6 +529,7 @@ class ProcessQueryResult:
     - `has_timed_out`: whether a forwarded request is ``silent`` because its deadline has passed.
     - `trials`, `activity`, `configurations`: the node's answers to its platform's questions. Only the result for the
       process that serves the metrics has them.
+    - `dials`: the connections that were opened from the node's pod, on a ledger whose nodes report no peers.
     """
 
     network: str
@@ -548,6 +550,7 @@ class ProcessQueryResult:
     activity: ChainActivity | None = None
     configurations: tuple[LedgerConfiguration, ...] = ()
     has_timed_out: bool = False
+    dials: tuple[NodeDial, ...] = ()
 
 
 @with_config(_STRICT)

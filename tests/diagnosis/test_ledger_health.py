@@ -120,11 +120,12 @@ def test_validators_on_the_small_side_of_a_partition_are_cut_off():
 
 @pytest.mark.parametrize(
     ("states", "answer"),
-    [("ready ready ready down", "yes"), ("ready ready down", "unknown"), ("ready ready down down", "no")],
+    [("ready ready ready down", "unknown"), ("ready ready down", "unknown"), ("ready ready down down", "no")],
 )
-def test_pod_states_alone_are_enough_for_a_verdict(states, answer):
+def test_pod_states_alone_can_only_show_an_outage(states, answer):
     shape = read_shape(describe_network("quorum", ("bank", "east", 4, 0)).document)
-    nodes = [NodeState(node, node.cluster, state) for node, state in zip(shape.nodes, states.split(), strict=False)]
+    pairs = zip(shape.nodes, states.split(), strict=False)
+    nodes = [NodeState(node, node.cluster, state, unasked=(node.role,)) for node, state in pairs]
     assert judge_ledger(Evidence(shape.services, nodes)).find_consensus().answer == answer
 
 

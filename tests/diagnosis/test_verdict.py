@@ -54,7 +54,7 @@ CASES = {
     "Besu with few peers and fresh blocks": (BESU, besu_pages(per_cluster(2, 2), per_cluster(3, 3)), {}, "yes", []),
     "Besu in a partition": (BESU, besu_pages(per_cluster(2, 2), per_cluster(35, 35)), {}, "no", ["east-west"]),
     "Besu without blocks": (BESU, besu_pages(per_cluster(5, 5), per_cluster(300, 300)), {}, "no", []),
-    "GoQuorum with a quorum": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1"]}, "yes", []),
+    "GoQuorum with enough ready pods": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1"]}, "unknown", []),
     "GoQuorum whose kubelet is silent": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1", "bank/validator-2"]}, "unknown", []),
 }  # fmt: skip
 
@@ -214,7 +214,7 @@ def with_voters(network, needed, *strangers, without=()):
 
 def test_voters_that_have_left_still_count():
     network = describe_network("quorum", ("bank", "east", 4, 0))
-    for needed, answer in ((4, "yes"), (5, "no")):
+    for needed, answer in ((4, "unknown"), (5, "no")):
         assert evaluate_snapshot(take_snapshot(with_voters(network, needed), None))[0] == answer
 
 

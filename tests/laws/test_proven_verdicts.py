@@ -155,20 +155,6 @@ def test_voters_that_we_may_not_see_raise_no_alarm():
     assert judge_slow_chain(590, (), hidden=LOSSES[-1], peers=0).answer != "yes"
 
 
-def test_ready_pods_do_not_outweigh_failed_checks():
-    snapshot = take_snapshot(describe_network("quorum", ("bank", "east", 4, 0)), None)
-    for count, status in product(range(5), ("failed", "skipped")):
-        failing = [f"validator-{number + 1}" for number in range(count)]
-        checks = tuple(
-            CheckResult(id="protocol", cluster=one.cluster, target=f"{one.host}:{one.port}", status=status, summary="")
-            for one in snapshot.networks[0].endpoints
-            if one.release in failing
-        )
-        assert judge(replace(snapshot, checks=checks)).answer == (
-            "unknown" if count > 1 and status == "failed" else "yes"
-        )
-
-
 def empty_clusters(snapshot, names, *, was_deployed):
     network = snapshot.networks[0].name
     labels = {CREATED + owner: "true" for cluster, owner in OWNERS.items() if was_deployed or cluster not in names}

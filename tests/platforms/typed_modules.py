@@ -5,6 +5,7 @@ complete. Each constant is named after the role of its modules in `Platform`.
 """
 
 import bevel_tui.platforms.besu.change_rules
+import bevel_tui.platforms.besu.checks
 import bevel_tui.platforms.besu.explorer.partner_files
 import bevel_tui.platforms.besu.history
 import bevel_tui.platforms.besu.interop.adoption
@@ -33,7 +34,6 @@ import bevel_tui.platforms.corda_enterprise.planner
 import bevel_tui.platforms.ethereum.block_hashes
 import bevel_tui.platforms.ethereum.certificates
 import bevel_tui.platforms.ethereum.change_rules
-import bevel_tui.platforms.ethereum.checks
 import bevel_tui.platforms.ethereum.early_starts
 import bevel_tui.platforms.ethereum.explorer.connection
 import bevel_tui.platforms.ethereum.explorer.contracts.commands
@@ -85,6 +85,7 @@ import bevel_tui.platforms.indy.names
 import bevel_tui.platforms.indy.network_changes
 import bevel_tui.platforms.indy.planner
 import bevel_tui.platforms.indy.rules
+import bevel_tui.platforms.quorum.checks
 import bevel_tui.platforms.quorum.interop.adoption
 import bevel_tui.platforms.quorum.keys
 import bevel_tui.platforms.quorum.network_changes
@@ -197,10 +198,11 @@ EARLY_STARTS: list[EarlyStarts] = [
 ]
 KEYS: list[NodeKeys] = [bevel_tui.platforms.besu.keys, bevel_tui.platforms.quorum.keys]
 CHECKS: list[LedgerChecks] = [
+    bevel_tui.platforms.besu.checks,
     bevel_tui.platforms.corda.checks,
-    bevel_tui.platforms.ethereum.checks,
     bevel_tui.platforms.fabric.health.checks,
     bevel_tui.platforms.indy.checks,
+    bevel_tui.platforms.quorum.checks,
     bevel_tui.platforms.substrate.checks,
 ]
 CERTIFICATES: list[Certificates] = [

@@ -12,9 +12,8 @@ import pytest
 import zmq
 import zmq.asyncio
 
-from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.pool_agreement import compare, describe_transactions, read_facts
-from bevel_tui.platforms.indy.probes import probe_pool_member
+from bevel_tui.platforms.indy.probes import probe_pool_member, public_key
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.checks import CheckResult

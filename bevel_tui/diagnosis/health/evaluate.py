@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.health.model import (
     Partners,
     Verdict,
     join_node_names,
+    join_reasons,
     rank_availability,
 )
 from bevel_tui.diagnosis.health.observations import find_hanging_links, list_observations
@@ -121,7 +122,7 @@ def judge_snapshot(
     """
     states = tuple(list_node_states(snapshot, network, shape))
     readings = (figures for state in states for figures in state.figures)
-    channels = evaluate_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
+    channels = evaluate_channels(readings, shape.pace.longest_pause if shape.pace else 0.0)
     health = Health("yes", "", states, channels=channels, is_joined=shape.network.platform.joins_chain)
     health, unreached = _examine_paths(snapshot, network, shape, health)
     chain = read_chain_facts(snapshot, shape, states)
@@ -131,14 +132,16 @@ def judge_snapshot(
         health,
         verdict=judge_ledger(evidence, previous),
         is_obstructed=any(not obstacle.is_unconfirmed for obstacle in evidence.obstacles),
-        restriction=chain.restriction or describe_refused_collection(states),
+        restriction=chain.restriction
+        or describe_refused_collection(states)
+        or join_reasons(evidence.failed_links.values()),
         remark=chain.note or _describe_joining(states, evidence),
         untested=(*list_untested(snapshot, network, health), *chain.untested),
     )
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))
-    return _apply_checks(snapshot, network, evidence, health)
+    return _apply_checks(snapshot, evidence, health)
 
 
 def _describe_joining(states: Sequence[NodeState], evidence: Evidence) -> str:
@@ -238,11 +241,10 @@ def _note_unqueried_nodes(health: Health) -> Health:
     return replace(health, reason=f"{subject} not been queried yet", is_asking=True)
 
 
-def _apply_checks(snapshot: Snapshot, network: NetworkFacts, evidence: Evidence, health: Health) -> Health:
+def _apply_checks(snapshot: Snapshot, evidence: Evidence, health: Health) -> Health:
     """Adjust the health to the results of the ledger checks.
 
     A test transaction is the strongest evidence, but its success does not excuse other transactions that keep waiting.
-    On platforms whose nodes cannot be queried, a failed ledger check turns "yes" into "unknown".
     """
     sent = [check for check in snapshot.checks if check.id == TRANSACTION and check.status in ("ok", "failed")]
     # The check also fails if the ledger has committed the transaction, but some node has not received it.
@@ -259,7 +261,4 @@ def _apply_checks(snapshot: Snapshot, network: NetworkFacts, evidence: Evidence,
                 organizations[name] = YES
         proved = replace(health, answer="yes", organizations=organizations, is_joined=False)
         return replace(proved, reason=describe_restriction(proved))
-    has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
-    if evidence.metrics is None and has_failed and health.answer == "yes":
-        return replace(health, answer="unknown", reason="enough nodes are ready, but a ledger check failed")
     return health

@@ -11,6 +11,11 @@ from bevel_tui.diagnosis.health.chain_validators import find_activity
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.compared_states import list_uncompared
+from bevel_tui.diagnosis.health.dialled_links import (
+    describe_failed_links,
+    describe_untested_links,
+    vouch_for_dialled_nodes,
+)
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.consensus import describe_failed_checks
@@ -28,6 +33,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.ledger.services import list_services
 from bevel_tui.platforms.common.naming import is_server_of
+from bevel_tui.platforms.common.node_inquiry import DIRECTORY
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
@@ -60,7 +66,11 @@ def gather_evidence(
         has_halted_check=_has_halted_check(snapshot),
         silent=list_silent_nodes(snapshot, health.nodes),
         failed_checks=frozenset(state.node for state in failing),
-        testimony={**_vouch_for_endorsers(snapshot, health), **chain.testimony},
+        testimony={
+            **_vouch_for_endorsers(snapshot, health),
+            **vouch_for_dialled_nodes(health.nodes),
+            **chain.testimony,
+        },
         never_joined=never_joined,
         joining={state.node: list_joining_channels(changing, state.node) for state in health.nodes},
         channel_members={name: list_channel_members(snapshot, network.name, name) or set() for name in health.channels},
@@ -72,6 +82,9 @@ def gather_evidence(
         unreached_reasons=_describe_unreached(health, unreached),
         probes=_read_probes(snapshot),
         joins_chain=shape.network.platform.joins_chain,
+        pace=shape.pace,
+        failed_links=describe_failed_links(health.nodes),
+        untested_links=describe_untested_links(health.nodes),
     )
     return replace(evidence, obstacles=(*chain.obstacles, *_list_obstacles(snapshot, network, health, evidence)))
 
@@ -85,6 +98,9 @@ def list_untested(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     if reads:
         senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)
         yield f"connections from {senders} to other organizations ({quote(reads[0].detail)})"
+    for answer in snapshot.answers:
+        if (answer.program, answer.state) == (DIRECTORY, "unasked"):
+            yield f"the network map ({quote(answer.detail)})"
     unread = [one for one in list_configurations(snapshot, network.name) if one.unread]
     if unread:
         subjects = (f"chaincode {one.contract}" if one.contract else f"channel {one.channel}" for one in unread)
@@ -187,6 +203,9 @@ def _list_obstacles(
     for configuration, setting in list_blocking_settings(snapshot, network.name):
         reason = setting.reason[:1].lower() + setting.reason[1:]
         yield Obstacle(reason, setting.organization, configuration.channel)
+    for answer in snapshot.answers:
+        if (answer.program, answer.state) == (DIRECTORY, "answers") and answer.detail:
+            yield Obstacle(answer.detail, is_unconfirmed=True)
     if health.stuck_pools:
         yield Obstacle(describe_stuck_pools(health.stuck_pools), is_unconfirmed=True)
     for organization, entries in list_entry_nodes(evidence).items():

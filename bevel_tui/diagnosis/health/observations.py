@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.health.dialled_addresses import (
     find_expected_addresses,
     list_own_addresses,
 )
+from bevel_tui.diagnosis.health.dialled_links import list_dial_observations
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.health.packet_loss import list_gateway_addresses
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
@@ -65,6 +66,7 @@ def list_observations(
         gateways |= dict.fromkeys(list_gateway_addresses(snapshot, network, name), name)
     yield from _read_checks(snapshot, [(one.host, one.port) for one in network.endpoints])
     yield from _read_sockets(snapshot, gateways)
+    yield from list_dial_observations(health.nodes)
     for state in health.nodes:
         for answer in list_conclusive_relays(snapshot, health, state):
             relay = replace(_read_relay(shape, health.nodes, state, answer), age=_find_age(snapshot, answer.asked))

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.dialled_links import list_dial_cuts
 from bevel_tui.diagnosis.health.failed_relays import list_unexplained_relays
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.health.packet_loss import is_only_lossy
@@ -43,7 +44,8 @@ def add_cuts(snapshot: Snapshot, shape: LedgerShape, health: Health, observation
     lost = apart - _list_cleared_links(health, observations, apart)
     affected = set() if is_only_lossy(health) else _list_affected_directions(health, observations)
     cuts = lost | {(source, target) for source, target in affected & (failed | unresolved) if source != target}
-    senders = {source for source, _ in lost | affected}
+    cuts |= list_dial_cuts(shape, health.nodes)
+    senders = {source for source, _ in cuts | affected}
     senders.update(broken.state.cluster for broken in health.broken_links if broken.link == "peers")
     dns_failures = tuple(sorted(senders & without_dns))
     return replace(

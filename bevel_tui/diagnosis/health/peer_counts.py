@@ -81,7 +81,7 @@ def list_unconfirmed_partners(reports: Sequence[NodeReport]) -> set[str]:
 
 def has_recent_block(shape: LedgerShape, report: NodeReport) -> bool:
     """Return False if a node's next block is overdue, on a chain that produces blocks continuously."""
-    period = shape.metrics.block_period if shape.metrics else 0.0
+    period = shape.pace.period if shape.pace else 0.0
     return not period or (report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2
 
 
@@ -158,7 +158,7 @@ def _list_missing_peers(
 ) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
     others = _list_members(shape, states, channel)
-    period = shape.metrics.block_period if shape.metrics else 0.0
+    period = shape.pace.period if shape.pace else 0.0
     for cluster, local in group_by_cluster(reports).items():
         # a node does not have to be connected to all others, so recent blocks outweigh a low peer count
         if period and any(has_recent_block(shape, report) for report in local if report.source not in isolated):

@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.network_presence import list_gone_steps
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.load import parse_observed
+from bevel_tui.platforms.common.node_inquiry import BlockPace
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -56,7 +57,7 @@ State = Literal["ready", "down", "absent", "unseen"]
 class LedgerShape:
     """A ledger's structure according to the preset.
 
-    `metrics` is None if only the state of its pods can be evaluated.
+    `metrics` is None if its nodes have no usable metrics, and are asked with a `NodeInquiry` instead.
     """
 
     nodes: tuple[LedgerNode, ...]
@@ -65,9 +66,18 @@ class LedgerShape:
     network: Network
     has_round_timers: bool
 
+    @property
+    def pace(self) -> BlockPace | None:
+        """How often the ledger makes blocks, or None if its nodes report nothing of the kind."""
+        if self.metrics is not None:
+            return BlockPace(self.metrics.block_period, self.metrics.longest_pause)
+        inquiry = platform(self.network.platform.type).checks().inquiry
+        return inquiry.find_pace(self.network) if inquiry else None
+
     def is_overdue(self, block_age: float | None) -> bool:
         """Return whether a working chain would have produced another block by now."""
-        return self.metrics is not None and block_age is not None and block_age > self.metrics.longest_pause + LATENESS
+        pace = self.pace
+        return pace is not None and block_age is not None and block_age > pace.longest_pause + LATENESS
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,7 +211,7 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts, shape: LedgerSha
         return []
     steps = {step.id: step for step in network.steps}
     last_job = max(_list_job_ends(snapshot, network), default=0.0)
-    figures = collect_figures(snapshot, network) if shape.metrics else {}
+    figures = collect_figures(snapshot, network)
     answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
@@ -365,9 +375,11 @@ def _is_first_start(cluster: ClusterSnapshot, pod: Pod) -> bool:
 def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:
     """Return the keys of the workloads that make up a node.
 
-    If there is a StatefulSet, any Deployments are ignored, because they are tools such as Fabric's CLI.
+    If there is a StatefulSet, any Deployments are ignored, because they are tools such as Fabric's CLI. The node's own
+    workload comes before that of its database.
     """
     keys = [key for key in step.renders if f"/{MANAGER_PREFIX}" not in key]
+    keys.sort(key=lambda key: key.endswith("-db"))
     stateful_sets = tuple(key for key in keys if key.startswith("StatefulSet/"))
     return stateful_sets or tuple(key for key in keys if key.startswith("Deployment/"))
 
@@ -384,7 +396,8 @@ def _classify_missing_pod(cluster: ClusterSnapshot, namespace: str, step: Snapsh
 def _add_pod(state: NodeState, pod: Pod, metrics: NodeMetrics | None) -> NodeState:
     restarts = sum(status.restarts for status in pod.statuses)
     containers = [container.name for container in pod.pod_spec.containers]
-    programs = metrics.list_programs(state.node.role, containers) if metrics else ()
+    role = state.node.role
+    programs = metrics.list_programs(role, containers) if metrics else (Program(role, role, 0),)
     return replace(state, pod=pod.name, start=f"{pod.meta.get('uid')}/{restarts}", programs=programs)
 
 

@@ -472,7 +472,7 @@ def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
     sources = Counter(source for source, _ in health.cuts)
     nodes = [state for state in health.nodes if state.cluster in involved]
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
-    place = max(reporting, key=lambda state: sources[state.cluster])
+    place = max(reporting or nodes, key=lambda state: sources[state.cluster])
     faults = (fault for fault in health.faults if fault.is_between_clusters)
     failures = [fault.failure for fault in faults if fault.failure.direction in health.failed_links]
     remedy = _advise_on_partition(nodes, {failure.outcome for failure in failures})

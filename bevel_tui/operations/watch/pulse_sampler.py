@@ -121,12 +121,13 @@ class PulseSampler:
 def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[str]:
     """Return a node's channels, or nothing if the health queries show that its counters are forbidden or disabled."""
     role = state.node.role
-    if state.state != "ready" or any(one.program == role and not one.has_metrics for one in state.answers):
+    if state.state != "ready":
         return ()
     if shape.metrics is None:
         reader = platform(shape.network.platform.type).checks().head_reader
-        return ("",) if reader and role in reader.roles else ()
-    if role not in shape.metrics.roles:
+        is_refused = any(one.state != "answers" for one in state.answers)
+        return ("",) if reader and role in reader.roles and not is_refused else ()
+    if role not in shape.metrics.roles or any(one.program == role and not one.has_metrics for one in state.answers):
         return ()
     return ("",) if shape.metrics.block_period else shape.metrics.list_channels(state.node)
 

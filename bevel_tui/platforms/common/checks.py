@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
 
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.ledger_questions import JobWaitReader, QuestionFinder
+from bevel_tui.platforms.common.node_inquiry import NodeInquiry
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.node_questions import NodeQuestion
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner
@@ -234,9 +235,10 @@ class Checks:
     validator_rules: ValidatorRules | None = None
     """Set if the nodes report the chain's validators."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
-    """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
+    """The nodes' metrics. Without them, ledger health is based on the `inquiry`."""
+    inquiry: NodeInquiry | None = None
     questions: tuple[NodeQuestion, ...] = ()
-    """What to ask the nodes if they have no `node_metrics`."""
+    """What else to ask the nodes if they have no `node_metrics`."""
     head_reader: HeadReader | None = None
     """Set if the ledger has blocks."""
     health: HealthChecks | None = None

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.corda.exposure import find_exposures
-from bevel_tui.platforms.corda.names import legal_name, list_parties
+from bevel_tui.platforms.corda.inquiry import INQUIRY
+from bevel_tui.platforms.corda.names import list_legal_names, list_parties
 from bevel_tui.platforms.corda.probes import check_listed_nodes, doorman, network_map, probe_administration
 from bevel_tui.reachability.ledger_probes import NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
@@ -36,14 +37,12 @@ def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQue
     """
     if _has_several_clusters(network) and not together:
         return NodeQueries()
-    expected_nodes = [(owner, release) for owner, release in list_parties(network) if owner.managed or not ours]
-    nodes = [legal_name(owner, release) for owner, release in expected_nodes]
-    notaries = [legal_name(owner, release) for owner, release in expected_nodes if release.role == "notary"]
+    nodes, notaries = list_legal_names(network, ours=ours)
 
     async def check_members(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         return await check_listed_nodes(target, trust, over_tls=endpoint.over_tls, nodes=nodes, notaries=notaries)
 
-    return NodeQueries("network-map", {"ledger-members": check_members} if expected_nodes else {})
+    return NodeQueries("network-map", {"ledger-members": check_members} if nodes else {})
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
@@ -53,6 +52,7 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 CHECKS = Checks(
     nodes=_choose_node_checks,
     asked_again=lambda network: frozenset({"network-map"} if _has_several_clusters(network) else ()),
+    inquiry=INQUIRY,
     common=_describe_ledger,
     start=_STARTUP_SECONDS,
     no_transaction="in Corda, only CorDapps create transactions, and bevel-tui does not start their flows",

@@ -175,6 +175,13 @@ def legal_name(organization: Organization, release: NamedRelease) -> Subject:
     )
 
 
+def list_legal_names(network: Network, *, ours: bool) -> tuple[list[Subject], list[Subject]]:
+    """Return the legal names of all parties, and those of the notaries. `ours` leaves out other operators' nodes."""
+    parties = [(owner, release) for owner, release in list_parties(network) if owner.managed or not ours]
+    notaries = [legal_name(owner, release) for owner, release in parties if release.role == "notary"]
+    return [legal_name(owner, release) for owner, release in parties], notaries
+
+
 def notary_service_name(organization: Organization, release: NamedRelease) -> Subject:
     """Return the service name that a notary signs with, which must differ from its legal name."""
     return with_organizational_unit(

@@ -21,7 +21,6 @@ MODULES: dict[ModuleName, str] = {
     "peer_reader": "bevel_tui.platforms.ethereum.member_reader",
     "early_starts": "bevel_tui.platforms.ethereum.early_starts",
     "certificates": "bevel_tui.platforms.ethereum.certificates",
-    "checks": "bevel_tui.platforms.ethereum.checks",
     "stored_chains": "bevel_tui.platforms.ethereum.stored_chains",
 }
 EXPLORER_MODULES: dict[ExplorerModuleName, str] = {

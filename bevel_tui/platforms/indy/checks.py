@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import json
-
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.exposure import find_secret_readers
 from bevel_tui.platforms.indy import pool_agreement
+from bevel_tui.platforms.indy.inquiry import INQUIRY
 from bevel_tui.platforms.indy.names import CLIENTS
-from bevel_tui.platforms.indy.probes import probe_pool_member, probe_zmq_greeting
+from bevel_tui.platforms.indy.probes import probe_pool_member, probe_zmq_greeting, public_key
 from bevel_tui.platforms.indy.transaction import prove
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
@@ -30,25 +29,12 @@ async def _probe_ledger(endpoint: Endpoint, target: Target, trust: Trust | None)
     return await probe_zmq_greeting(target) if verkey is None else await probe_pool_member(target, verkey)
 
 
-def public_key(text: str, steward: str) -> str | None:
-    """Find a steward's verification key in the pool genesis or in the steward's own Secret of public keys."""
-    for line in text.splitlines():
-        try:
-            entry = json.loads(line)
-            if "verification-key" in entry:
-                return str(entry["verification-key"])
-            if entry["txn"]["data"]["data"]["alias"] == steward:
-                return str(entry["txn"]["data"]["dest"])
-        except (ValueError, KeyError, TypeError):
-            continue
-    return None
-
-
 CHECKS = Checks(
     probes={"zmq": ProtocolProbe(_probe_greeting), CLIENTS: ProtocolProbe(_probe_ledger)},
     asked_again=lambda network: frozenset({CLIENTS}),
     compare=(pool_agreement.compare,),
     common=pool_agreement.describe_transactions,
+    inquiry=INQUIRY,
     pod_transaction=prove,
     # Indy has no passwords and no admin port, because every write is a signed transaction
     find_exposures=lambda network, organization, objects: find_secret_readers(objects),

@@ -12,6 +12,8 @@ from bevel_tui.records.network import Network, Organization
 
 #: `Endpoint.probe` for the client ports
 CLIENTS = "indy-client"
+#: a node's in-cluster ports, as in the charts' Ambassador samples
+INNER_PORTS = {"node": 9711, "client": 9712}
 #: the ledgers' names and their IDs in requests [plenum: common/constants.py]
 LEDGERS = {"domain": 1, "pool": 0, "config": 2}
 

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.step_ids import address_step_id, handoff_id
 from bevel_tui.platforms.indy import expected_objects
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS
-from bevel_tui.platforms.indy.names import CLIENTS, indy_roles, releases, trustee_of
+from bevel_tui.platforms.indy.names import CLIENTS, INNER_PORTS, indy_roles, releases, trustee_of
 from bevel_tui.platforms.indy.patches import table
 from bevel_tui.platforms.network_planner import NetworkPlanner
 from bevel_tui.records.network import Organization
@@ -38,8 +38,6 @@ _KEY_CONTAINERS = {
 }
 
 IMAGES = "ghcr.io/hyperledger"
-#: a node's in-cluster ports, as in the charts' Ambassador samples
-_INNER_PORTS = {"node": 9711, "client": 9712}
 
 #: an identity's public keys: chart file -> (suffix of the Secret's name, field in its JSON value)
 IDENTITY_FILES = {"did": ("identity-public", "did"), "verkey": ("node-public-verif-keys", "verification-key")}
@@ -343,7 +341,7 @@ class _IndyPlanner(NetworkPlanner):
         The external port is on the gateway. Without a gateway, it is on the Kubernetes nodes and equals the Service
         port (README, values/noproxy-and-novault).
         """
-        for outer, (side, inner) in enumerate(_INNER_PORTS.items(), self.find_port(organization, steward)):
+        for outer, (side, inner) in enumerate(INNER_PORTS.items(), self.find_port(organization, steward)):
             yield side, inner if self.exposed else outer, outer
 
     def endpoints(self, organization: Organization, steward: str) -> Iterator[Endpoint]:

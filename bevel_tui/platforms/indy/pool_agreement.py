@@ -25,8 +25,10 @@ AGE = "signed-age"
 ASKED = "asked-at"
 #: how long a transaction takes to reach every node
 PROPAGATION_SECONDS = 2.0
-#: how long an idle pool can go without signing, allowing for two lost rounds [plenum: STATE_FRESHNESS_UPDATE_INTERVAL]
-STALE_SECONDS = 3 * 300.0
+#: how often an idle pool signs its state [plenum: STATE_FRESHNESS_UPDATE_INTERVAL]
+SIGNING_SECONDS = 300.0
+#: how long it can go without signing, allowing for two lost rounds
+STALE_SECONDS = 3 * SIGNING_SECONDS
 
 
 def read_facts(document: Mapping[str, object], *, now: float, asked: float) -> dict[str, str]:

@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
-from bevel_tui.platforms.indy.checks import public_key
-from bevel_tui.platforms.indy.probes import request_transaction
+from bevel_tui.platforms.indy.probes import public_key, request_transaction
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.objects import JsonView
 

@@ -109,3 +109,17 @@ async def request_transaction(
                 "has just started, or its key does not match the genesis"
             )
             raise ProbeError("answer", message, evidence=target.route, phases=phases) from error
+
+
+def public_key(text: str, steward: str) -> str | None:
+    """Find a steward's verification key in the pool genesis or in the steward's own Secret of public keys."""
+    for line in text.splitlines():
+        try:
+            entry = json.loads(line)
+            if "verification-key" in entry:
+                return str(entry["verification-key"])
+            if entry["txn"]["data"]["data"]["alias"] == steward:
+                return str(entry["txn"]["data"]["dest"])
+        except (ValueError, KeyError, TypeError):
+            continue
+    return None

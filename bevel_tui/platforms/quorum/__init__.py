@@ -75,6 +75,7 @@ PLATFORM = describe_platform(
         **MODULES,
         "rules": "bevel_tui.platforms.quorum.rules",
         "change_rules": "bevel_tui.platforms.ethereum.change_rules",
+        "checks": "bevel_tui.platforms.quorum.checks",
         "keys": "bevel_tui.platforms.quorum.keys",
         "planner": "bevel_tui.platforms.quorum.planner",
         "history": "bevel_tui.platforms.ethereum.history",

@@ -10,6 +10,7 @@ from bevel_tui.platforms.common.checks import Checks, HeadReader
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
+from bevel_tui.platforms.substrate.inquiry import INQUIRY
 from bevel_tui.platforms.substrate.names import RPC_PORT
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_number
@@ -64,6 +65,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
 CHECKS = Checks(
     find_exposures=_find_exposures,
     health=probes,
+    inquiry=INQUIRY,
     head_reader=HeadReader(("validator", "member"), RPC_PORT, _read_head),
     common=_describe_ledger,
     no_transaction="Bevel's Substrate image cannot sign transactions, and the funded account's key stays in the cluster",

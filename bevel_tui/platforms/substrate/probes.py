@@ -26,7 +26,7 @@ FINALITY = "ledger-finality"
 #: how long a chain can go without finalizing a block before it counts as halted; even an idle chain creates blocks
 #: every few seconds
 HALTED = 90.0
-_METHOD = "system_health"
+HEALTH_METHOD = "system_health"
 
 
 def questions(endpoints: Sequence[Endpoint]) -> list[HostProbe]:
@@ -67,11 +67,16 @@ def _find_finalized_blocks(report: PodReport, endpoints: Sequence[Endpoint]) -> 
                 break
 
 
+def parse_block_time(value: str) -> float:
+    """Return the seconds since the epoch in a block's stored timestamp. The first block has none, which gives 0."""
+    return int.from_bytes(bytes.fromhex(value[2:]), "little") / 1000
+
+
 def _parse_block(cluster: str, target: str, answer: str) -> FinalizedBlock | None:
     fields = dict(part.split("=", 1) for part in answer.split(";")[1:] if "=" in part)
     if not fields.get("first"):
         return None
-    made = int.from_bytes(bytes.fromhex(fields.get("made", "")[2:]), "little") / 1000
+    made = parse_block_time(fields.get("made", ""))
     age = max(float(fields.get("now") or 0.0) - made, 0.0)
     return FinalizedBlock(cluster, target, int(fields.get("number") or "0", 16), age, fields["first"])
 
@@ -153,9 +158,9 @@ def _evaluate_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckR
     node_health = next(filter(None, map(_parse_health, answers)), None)
     if node_health is None:
         summary = f"the node did not report its health: {_describe_failed_query(answers)}"
-        return result("warning", summary, "ledger-untold", _NO_RESPONSE_REMEDY, f"queried: {_METHOD}")
+        return result("warning", summary, "ledger-untold", _NO_RESPONSE_REMEDY, f"queried: {HEALTH_METHOD}")
     peers, syncing = node_health
-    evidence = f"{_METHOD}: {peers} peers, isSyncing {str(syncing).lower()}; other nodes in the network: {others}"
+    evidence = f"{HEALTH_METHOD}: {peers} peers, isSyncing {str(syncing).lower()}; other nodes in the network: {others}"
     if peers == 0 and others > 0:
         return result("failed", "the node has no peers", "ledger-no-peers", _NO_PEERS_REMEDY, evidence)
     peer_count = "1 peer" if peers == 1 else f"{peers} peers"

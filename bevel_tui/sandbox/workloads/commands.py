@@ -6,8 +6,10 @@ import re
 import time
 from collections.abc import Sequence
 
+from bevel_tui.clusters.nodes import dial_peers
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
+from bevel_tui.sandbox.workloads.connections import dial_gateway
 from bevel_tui.sandbox.workloads.pod_requirements import environment, files
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -58,6 +60,9 @@ async def run_command(
             return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
         case ("node", "-e", script, body) if url := _LOCAL_URL.search(script):
             return _post_to_own_pod(world, cluster, obj, int(url[1]), body)
+        case ("bash", "-c", _, dial_peers.SCRIPT_NAME, _, *targets):
+            outcomes = (f"{target} {dial_gateway(world, world.sites[cluster], target)}\n" for target in targets)
+            return CommandResult(0, "".join(outcomes))
         case _:
             return CommandResult(126, errors=_EXECUTABLE_NOT_FOUND.replace("{program}", program))
     return CommandResult(0)

@@ -34,6 +34,23 @@ def reached(world: World, site: Site, namespace: str, host: str, port: int) -> C
     return None
 
 
+def dial_gateway(world: World, site: Site, target: str) -> str:
+    """Return the `HopOutcome` of an idle connection from a pod to a public ``host:port``."""
+    host, _, port = target.rpartition(":")
+    faults = InClusterFaults(site)
+    if faults.resolver and not is_ip(host):
+        return "no-resolver"
+    addresses = _resolve_public_name(world, site, host)
+    if not addresses:
+        return "no-record"
+    if _connect_through_gateway(world, site, host, int(port), world.tcp_route):
+        return "ok"
+    failure = find_path_failure(world, site, addresses[0], port)
+    if failure == "silent" or (failure is None and port == "443"):  # the gateway waits for a TLS handshake
+        return "ok"
+    return failure or ("closed" if f"{addresses[0]}:{port}" in world.dial else "refused")
+
+
 def find_http_component(world: World, site: Site, namespace: str, url: str, accepts: Accepts) -> Component | None:
     """Return the component that receives an HTTP request to `url` from a pod in `namespace`.
 
@@ -82,15 +99,19 @@ def _connect_in_cluster(world: World, site: Site, host: str, port: int, namespac
     return component
 
 
+def _resolve_public_name(world: World, site: Site, host: str) -> list[str]:
+    addresses = InClusterFaults(site).names(host)
+    if addresses is not None:
+        return addresses
+    return [host] if is_ip(host) else sorted(world.names.addresses(host))
+
+
 def _connect_through_gateway(
     world: World, site: Site, host: str, port: int, route: Callable[..., Component | None] | None
 ) -> Component | None:
     if route is None:
         return None
-    faults = InClusterFaults(site)
-    addresses = faults.names(host)
-    if addresses is None:
-        addresses = [host] if is_ip(host) else sorted(world.names.addresses(host))
+    addresses = _resolve_public_name(world, site, host)
     reachable_addresses = (address for address in addresses if find_path_failure(world, site, address, port) is None)
     for address in reachable_addresses:
         if component := route(address, port, host):

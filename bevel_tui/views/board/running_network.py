@@ -162,8 +162,6 @@ class _Marker:
         self._network: NetworkFacts = snapshot.networks[0]
         self._health = health
         self._situation = situation
-        shape = read_shape(self._network.document)
-        self._has_metrics = bool(shape and shape.metrics)
         causes = enumerate(situation.explanation.causes, start=1)
         self._causes = [(number, cause) for number, cause in causes if cause.is_fault or cause.role == "warning"]
         readable = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "ok"}
@@ -210,9 +208,7 @@ class _Marker:
         return any(one.part == "organization" or one.organization != node.step.organization for one in places)
 
     def _has_passed(self, node: MarkedNode, state: NodeState | None) -> bool:
-        # Without metrics, the judge counts a ready pod unless a check contradicts it. So checks must have run.
-        is_tested = self._has_metrics or any(check.cluster == node.step.cluster for check in self._checks)
-        if is_tested and state is not None and self._health.verdict.find(state.node).answer == "yes":
+        if state is not None and self._health.verdict.find(state.node).answer == "yes":
             return True
         endpoints = self._network.list_endpoints(str(node.step.organization), str(node.step.release))
         hosts = {endpoint.host for endpoint in endpoints}

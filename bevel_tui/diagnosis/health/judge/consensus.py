@@ -1,8 +1,8 @@
 """Decide whether the voters order transactions.
 
 Counting can only show that they don't. That they do takes a leader, or a recent block on a chain that makes blocks even
-when it is idle. Ready pods are enough only on the ledgers whose nodes cannot be queried, and only while no check
-contradicts them. A leader or a block from before the voters fell silent proves nothing.
+when it is idle. A ledger that has neither needs a response from its voters, and connections between its clusters. Ready
+pods are never enough. A leader or a block from before the voters fell silent proves nothing.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class ConsensusJudge:
         witnesses = self._evidence.nodes if self._evidence.block_period else self._voters
         self._reports = list_reports(witnesses, service.channel)
         ages = [report.figures.block_age for report in self._reports if report.figures.block_age is not None]
-        self._block_age = min(ages, default=None) if self._evidence.metrics else self._evidence.block_age
+        self._block_age = min(ages, default=None if self._evidence.metrics else self._evidence.block_age)
         times = [one.asked - one.block_age for _, one in self._reports if one.block_age is not None]
         self._block_time = max(times, default=None)
         heights = [report.figures.height or 0 for report in list_reports(self._evidence.nodes, service.channel)]
@@ -54,6 +54,7 @@ class ConsensusJudge:
             verdict = future
         elif verdict.answer == "yes":
             verdict = self._judge_counts() or self._judge_waits() or self._judge_silent_voters() or YES
+            verdict = self._judge_links() if verdict.answer == "yes" else verdict
         sides = (self._members.list_reachable(self._possible, voter.cluster) for voter in self._voters)
         possible = max(sides, key=quorum.count_met, default=set())
         working = self._members.list_working(self._service) & possible
@@ -90,10 +91,10 @@ class ConsensusJudge:
         suspected = self._members.list_suspected(self._service)
         if not quorum.is_met(self._possible - suspected.keys()):
             return Availability("unknown", join_reasons(suspected.values()))
-        if self._evidence.metrics is None:
-            return self._judge_by_pods()
         if not any(quorum.is_met(self._members.list_reachable(self._possible, one.cluster)) for one in self._voters):
             return Availability("no", self._evidence.describe_cuts())
+        if self._evidence.metrics is None and not self._is_block_enough():
+            return self._judge_responses()
         if self._is_ordering():
             return self._judge_latest_block() if self._evidence.block_period else self._judge_leader()
         return self._judge_leaderless() if self._block_age is None else self._judge_overdue_block(self._block_age)
@@ -230,19 +231,38 @@ class ConsensusJudge:
         has_recent_block = self._block_age is not None and not self._evidence.is_overdue(self._block_age)
         return has_recent_block or (channel is not None and channel.has_leader)
 
-    def _judge_by_pods(self) -> Availability:
-        """Judge a ledger whose nodes have no metrics. Ready pods are enough, unless its newest block is overdue."""
-        age = self._evidence.block_age
-        is_settled = all(voter.settled <= self._evidence.now for voter in self._voters)
-        if age is not None and is_settled and self._evidence.is_overdue(age):
-            return Availability("no", f"the latest block is {_format_age(age)} old")
-        working = self._members.list_working(self._service)
-        failed = [voter for voter in self._voters if voter.node in working & self._evidence.failed_checks]
-        if self._service.quorum.is_met(working - {voter.node for voter in failed}):
-            return YES
-        if self._service.quorum.is_met(working):
-            return Availability("unknown", describe_failed_checks(failed))
-        return self._members.report_unknown(self._service, working, self._describe_outsiders())
+    def _is_block_enough(self) -> bool:
+        """Return whether the newest block decides on a ledger without metrics.
+
+        Indy has no blocks to count, and its latest signature is minutes old, so its voters must also respond now.
+        """
+        if self._block_age is None or not self._evidence.block_period:
+            return False
+        return bool(self._height) or not self._is_ordering() or self._has_responding_quorum()
+
+    def _has_responding_quorum(self) -> bool:
+        return self._service.quorum.is_met(self._members.list_working(self._service))
+
+    def _judge_responses(self) -> Availability:
+        """Judge a ledger by its voters' responses. They are only enough if it makes no blocks while it is idle."""
+        if not self._has_responding_quorum():
+            working = self._members.list_working(self._service)
+            return self._members.report_unknown(self._service, working, self._describe_outsiders())
+        if self._evidence.block_period:
+            return Availability("unknown", f"no node has reported a {self._evidence.block_noun} yet")
+        return YES
+
+    def _judge_links(self) -> Availability:
+        """Return "unknown" if a link is untested, or the quorum needs one on which new connections fail."""
+        evidence = self._evidence
+        if evidence.untested_links:
+            return Availability("unknown", next(iter(evidence.untested_links.values())))
+        for cluster in {voter.cluster for voter in self._voters} if evidence.failed_links else ():
+            apart = {name for link in evidence.failed_links if cluster in link for name in link} - {cluster}
+            near = {voter.node for voter in self._voters if voter.cluster not in apart}
+            if self._service.quorum.is_met(near & self._possible):
+                return YES
+        return Availability("unknown", join_reasons(evidence.failed_links.values())) if evidence.failed_links else YES
 
     def _judge_leader(self) -> Availability:
         """Judge a channel whose voters report a leader. Followers keep reporting one for a while after it has gone."""
@@ -278,7 +298,11 @@ class ConsensusJudge:
         # The genesis block's timestamp is arbitrary, so a node without blocks only counts if no node is starting.
         if len(settled) < len(self._reports) and not any(report.figures.height for report in settled):
             return self._report_unknown()
-        symptom = f"the latest block is {_format_age(block_age)} old"
+        if not self._reports and any(voter.settled > self._evidence.now for voter in self._voters):
+            return Availability("unknown", "the nodes have only just started")
+        symptom = f"the latest {self._evidence.block_noun} is {_format_age(block_age)} old"
+        if self._evidence.metrics is None and {report.figures.height for report in settled} == {0}:
+            symptom = f"there is no {self._evidence.block_noun} yet"
         return Availability("no", _join_clauses(symptom, self._describe_outsiders() or self._explain_halt()))
 
     def _judge_leaderless(self) -> Availability:

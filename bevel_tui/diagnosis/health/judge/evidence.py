@@ -9,6 +9,7 @@ from functools import cached_property
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Participation, Partners
 from bevel_tui.diagnosis.relations.clocks import LedgerClock
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.node_inquiry import BlockPace
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS, ChannelHealth, evaluate_channels
@@ -44,7 +45,7 @@ class Evidence:
     """What is known about a ledger at the time `now`.
 
     - `services`: the services according to the preset. A node of theirs that is missing from `nodes` counts as unseen.
-    - `metrics`: None if the nodes cannot be queried, so that ready pods are all there is to go by.
+    - `metrics`: None if the nodes have none. `pace` then says how often they make blocks, if they make any.
     - `voters`: the ledger's own lists, which replace the voters in `services`.
     - `longest_pause`: the seconds within which the listed voters must make a block, if more than `metrics` says.
     - `block_age`: the age of the newest block, for a chain whose nodes have no metrics.
@@ -62,6 +63,8 @@ class Evidence:
     - `cuts`: the directions in which the nodes of one cluster have no connection to those of another, and
       `cut_reasons` describes them for each cluster, and under "" for all.
     - `unreached`: the organizations that got no response from a partner, and `unreached_reasons` says why, by sender.
+    - `failed_links`, `untested_links`: the directions in which nodes that report no peers could not open a connection,
+      or could not be made to try, each with a clause.
     - `lost_clusters`: the clusters that have stopped responding to this machine and to the other nodes.
     - `probes`: whether a pod in one cluster could connect to another cluster.
     - `joins_chain`: the voters belong to partners, and our nodes only follow them.
@@ -93,21 +96,35 @@ class Evidence:
     lost_clusters: frozenset[str] = frozenset()
     probes: Mapping[Direction, bool] = field(default_factory=dict)
     joins_chain: bool = False
+    pace: BlockPace | None = None
+    failed_links: Mapping[Direction, str] = field(default_factory=dict)
+    untested_links: Mapping[Direction, str] = field(default_factory=dict)
+
+    @property
+    def _pace(self) -> BlockPace:
+        if self.metrics is not None:
+            return BlockPace(self.metrics.block_period, self.metrics.longest_pause)
+        return self.pace or BlockPace(0.0, 0.0)
+
+    @property
+    def block_noun(self) -> str:
+        """What stands for a block on this ledger."""
+        return self._pace.noun
 
     @cached_property
     def channels(self) -> dict[str, ChannelHealth]:
         """The nodes' metrics for each channel. A ledger without channels has one, whose name is empty."""
         readings = (figures for state in self.nodes for figures in state.figures)
-        return evaluate_channels(readings, self.metrics.longest_pause if self.metrics else 0.0)
+        return evaluate_channels(readings, self._pace.longest_pause)
 
     @property
     def block_period(self) -> float:
         """The seconds between the blocks of an idle chain, or 0 if it only makes blocks for transactions."""
-        return self.metrics.block_period if self.metrics else 0.0
+        return self._pace.period
 
     def is_overdue(self, block_age: float) -> bool:
         """Return whether the chain has missed its empty-block period plus its round timeouts."""
-        pause = max(self.longest_pause, self.metrics.longest_pause if self.metrics else 0.0)
+        pause = max(self.longest_pause, self._pace.longest_pause)
         return pause > 0 and block_age > pause + LATENESS
 
     def is_wait_overdue(self, seconds: float) -> bool:

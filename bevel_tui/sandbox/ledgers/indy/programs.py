@@ -16,10 +16,11 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.indy.keys import derive_verkey, format_json, new_identity
+from bevel_tui.sandbox.workloads.connections import are_separated
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import read_value
-from bevel_tui.sandbox.workloads.shared_state import Component, World
+from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 _CALL = re.compile(r"\$\(generate_identity (\S+) (trustees|endorsers|stewards)\)")
 #: Mirrors prevent_injections in images/indy-key-mgmt/src/identity_crypto_generator.py.
@@ -350,10 +351,12 @@ def find_working_pool(world: World, text: str) -> list[Component]:
     return stewards if is_working else []
 
 
-def find_reachable_stewards(world: World, text: str, side: str) -> tuple[list[Component], bool]:
+def find_reachable_stewards(
+    world: World, text: str, side: str, origin: Site | None = None
+) -> tuple[list[Component], bool]:
     """Return the reachable stewards of a pool genesis and whether they form a quorum.
 
-    `side` selects the "client" or "node" port.
+    `side` selects the "client" or "node" port. With an `origin`, the stewards behind a firewall are left out.
     """
     entries = [entry for entry in parse_transactions(text) if _read_alias(entry)]
     reachable_stewards = []
@@ -362,7 +365,7 @@ def find_reachable_stewards(world: World, text: str, side: str) -> tuple[list[Co
         address = str(data["data"].get(f"{side}_ip"))
         port = int(data["data"].get(f"{side}_port") or 0)
         component = find_steward(world, _read_alias(entry), str(data.get("dest")), address, port)
-        if component:
+        if component and not (origin and are_separated(origin, component.site)):
             reachable_stewards.append(component)
     return reachable_stewards, len(reachable_stewards) >= len(entries) - (len(entries) - 1) // 3
 

@@ -102,7 +102,7 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     pools = world.ledger(Pools)
     identities = list(pools.identities.get(pool, {}).items())
     ledger_states = pools.known.setdefault(pool, {})
-    nodes, is_working = find_reachable_stewards(world, genesis["ptg"], "node")
+    nodes, is_working = find_reachable_stewards(world, genesis["ptg"], "node", component.site)
     participants = {node.pod["metadata"]["labels"]["app"] for node in nodes} | set(pools.joined_nodes.get(pool, {}))
     if name in participants and is_working:
         ledger_states[name] = (len(identities), int(time.time()))

@@ -18,6 +18,7 @@ from typing import NamedTuple
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes, SimulatedDatabase
 from bevel_tui.sandbox.workloads.connections import reached
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import get_pod_script
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -103,11 +104,11 @@ class ChainFollower:
         self._world = world
 
     def watch(self, site: Site) -> None:
-        """Update the chains whenever a node's pod changes."""
-        site.view.listen(["Pod"], lambda _change, _kind, pod: self._handle_pod_change(pod))
+        """Update the chains whenever a node's pod or a firewall changes."""
+        site.view.listen(["Pod", "ConfigMap"], lambda _change, kind, obj: self._handle_change(kind, obj))
 
-    def _handle_pod_change(self, pod: Object) -> None:
-        if _is_node(pod):
+    def _handle_change(self, kind: str, obj: Object) -> None:
+        if _is_node(obj) if kind == "Pod" else obj["metadata"]["name"] == INSIDE:
             for chain in {node.chain: node for node in _list_nodes(self._world)}.values():
                 state(self._world, chain.site, chain.pod)
 

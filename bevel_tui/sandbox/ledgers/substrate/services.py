@@ -7,7 +7,8 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.sandbox.ledgers.substrate.chain import ChainFollower, read_storage, state
+from bevel_tui.reachability.probe_pod.script import TIMESTAMP
+from bevel_tui.sandbox.ledgers.substrate.chain import ChainFollower, State, read_storage, state
 from bevel_tui.sandbox.workloads.shared_state import (
     Component,
     PlatformServices,
@@ -17,14 +18,20 @@ from bevel_tui.sandbox.workloads.shared_state import (
 )
 
 
+def _describe_health(node_state: State) -> dict[str, object]:
+    return {"peers": node_state.peers, "isSyncing": False, "shouldHavePeers": True}
+
+
+def _encode_block_time(node_state: State) -> str:
+    milliseconds = int((time.time() - node_state.age) * 1000)
+    return f"0x{milliseconds.to_bytes(8, 'little').hex()}" if node_state.finalized else ""
+
+
 def _report_health(world: World, component: Component) -> str:
     """Return the `system_health` response, followed by the finalized block details that the probe script appends."""
     node_state = state(world, component.site, component.pod)
-    result = {"peers": node_state.peers, "isSyncing": False, "shouldHavePeers": True}
-    response = json.dumps({"jsonrpc": "2.0", "result": result, "id": 1}, separators=(",", ":"))
-    current_time = time.time()
-    block_time = int((current_time - node_state.age) * 1000).to_bytes(8, "little").hex() if node_state.finalized else ""
-    return f"{response};number={hex(node_state.finalized)};made={block_time and '0x' + block_time};first={node_state.genesis};now={int(current_time)}"
+    response = json.dumps({"jsonrpc": "2.0", "result": _describe_health(node_state), "id": 1}, separators=(",", ":"))
+    return f"{response};number={hex(node_state.finalized)};made={_encode_block_time(node_state)};first={node_state.genesis};now={int(time.time())}"
 
 
 def _handle_rpc_request(
@@ -43,10 +50,18 @@ def _handle_rpc_request(
 
 
 def _call_method(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
-    if call["method"] == "chain_getHeader":
-        return {"result": {"number": hex(state(world, component.site, component.pod).finalized)}}
-    if call["method"] == "state_getStorage":
+    if call["method"] == "state_getStorage" and call["params"][0] != TIMESTAMP:
         return {"result": read_storage(component.site, component.pod).get(call["params"][0])}
+    node_state = state(world, component.site, component.pod)
+    results = {
+        "system_health": _describe_health(node_state),
+        "chain_getFinalizedHead": f"0x{node_state.finalized:064x}",
+        "chain_getBlockHash": node_state.genesis,
+        "chain_getHeader": {"number": hex(node_state.finalized)},
+        "state_getStorage": _encode_block_time(node_state) or None,
+    }
+    if call["method"] in results:
+        return {"result": results[call["method"]]}
     return {"error": {"code": -32601, "message": "Method not found"}}
 
 

@@ -1,0 +1,69 @@
+"""Indy and Corda nodes report no peers, so their verdict also needs connections between the clusters."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.network.save import dump
+from bevel_tui.plan.network_facts import build_network_facts
+from bevel_tui.platforms.common.node_inquiry import DIRECTORY
+from bevel_tui.records.node_dials import NodeDial
+from bevel_tui.records.snapshot import LedgerMetrics, ProcessQueryResult
+from tests.diagnosis.ledger_snapshots import NOW, take_snapshot
+
+
+def judge(ledger, *, outcome="ok", age=None, silent=0, hidden=(), unlisted=""):
+    """Judge two clusters in which all but the first `silent` nodes respond, and every connection has `outcome`."""
+    network = api.load(f"{ledger}-two-clusters")
+    facts = build_network_facts(network, dump(network))
+    nodes = read_shape(facts.document).nodes
+    answers = [ProcessQueryResult(facts.name, "", "", DIRECTORY, "answers", unlisted)]
+    figures = []
+    for node in (node for node in nodes[silent:] if node.cluster not in hidden):
+        others = (other for other in nodes if other.cluster != node.cluster)
+        dials = tuple(NodeDial(other.cluster, other.release, "192.0.2.1", 15010, outcome) for other in others)
+        place = (node.organization, node.release)
+        answers.append(ProcessQueryResult(facts.name, *place, node.role, "answers", start="None/0", dials=dials))
+        if age is not None:
+            figures.append(LedgerMetrics(node.cluster, *place, network=facts.name, asked=NOW, block_age=age))
+    snapshot = take_snapshot(facts, None, hidden=hidden)
+    return evaluate_health(replace(snapshot, answers=tuple(answers), ledgers=tuple(figures)), facts)
+
+
+@pytest.mark.parametrize(
+    ("evidence", "answer"),
+    [
+        ({"age": 290}, "yes"),
+        ({"age": 290, "silent": 1}, "yes"),
+        ({"age": 290, "hidden": ["west"]}, "yes"),
+        ({}, "unknown"),
+        ({"age": 290, "silent": 2}, "unknown"),
+        ({"age": 290, "outcome": None}, "unknown"),
+        ({"age": 290, "outcome": "timeout"}, "unknown"),
+        ({"age": 340, "outcome": "timeout"}, "no"),
+        ({"age": 1000}, "no"),
+    ],
+)
+def test_indy_needs_a_signature_and_a_connected_quorum(evidence, answer):
+    assert judge("indy", **evidence).answer == answer
+
+
+@pytest.mark.parametrize(
+    ("evidence", "answer", "blocked"),
+    [
+        ({}, "yes", ()),
+        ({"hidden": ["east"]}, "yes", ()),
+        ({"silent": 1}, "unknown", ()),
+        ({"outcome": None}, "unknown", ()),
+        ({"unlisted": "the network map is missing O=Manufacturer"}, "unknown", ()),
+        ({"outcome": "timeout"}, "yes", ("manufacturer",)),
+    ],
+)
+def test_corda_needs_a_notary_that_responds_and_can_be_reached(evidence, answer, blocked):
+    health = judge("corda", **evidence)
+    assert (health.answer, tuple(health.blocked)) == (answer, blocked)
