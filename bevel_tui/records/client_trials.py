@@ -16,7 +16,8 @@ _STRICT = ConfigDict(extra="forbid")
 #: - ``channel``: the node serves the channel, and accepts the client's identity in it.
 #: - ``plan``: the node finds the peers that can endorse a call to the contract.
 #: - ``wallet``: the node responds to the calls that a wallet makes before it sends a transaction.
-TrialStage = Literal["channel", "plan", "wallet"]
+#: - ``call``: the contract responds to a call, in the client's own organization if that has the contract.
+TrialStage = Literal["channel", "plan", "wallet", "call"]
 #: ``unasked``: the request was not sent, or the response says nothing about other clients
 TrialOutcome = Literal["accepted", "refused", "unasked"]
 
@@ -30,6 +31,9 @@ UNKNOWN_CLIENT = "unknown-client"
 NOT_WRITER = "not-writer"
 #: no combination of the known peers satisfies the endorsement policy
 NO_PLAN = "no-plan"
+#: the organization's peers cannot connect to the chaincode, or a call to it gets no response in time
+NO_RESPONSE = "no-response"
+TIMED_OUT = "timed-out"
 #: no refusal: the chaincode's definition is not committed, for example because another operator has yet to approve it
 NOT_COMMITTED = "not-committed"
 #: the logger with which a Fabric peer reports a channel that it cannot load [hyperledger/fabric: core/peer/peer.go]
@@ -64,6 +68,8 @@ class ClientTrial:
     - `peers`: the peers that the node knew when it refused a plan. `participants` are the organizations that the
       preset puts into the channel, including external ones.
     - `log`: the errors about a missing channel that the node logged when it started.
+    - `address`: set if the request took the route that `connect` gives to applications, or was meant to. The other
+      requests use a forwarded port.
     """
 
     stage: TrialStage
@@ -82,6 +88,7 @@ class ClientTrial:
     peers: tuple[KnownPeer, ...] = ()
     participants: tuple[str, ...] = ()
     log: tuple[str, ...] = ()
+    address: str = ""
 
     @property
     def subject(self) -> tuple[str, str, str, str, str]:

@@ -30,6 +30,7 @@ from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import describe_network, take_snapshot
+from tests.diagnosis.write_trials import WALLET, add_write_trials
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
 from tests.laws.sample_networks import NODES, make_network
 from tests.ui.dashboard import sample_snapshots
@@ -127,7 +128,7 @@ def test_each_question_mark_has_a_line_that_says_why(name):
     snapshot, diagnosis, _, board = load(name)
     drawn = "\n".join(map(strip_styles, draw_board(board, Canvas(200)).lines))
     doubts = explain_unknown_cells(board, snapshot)
-    assert sum(map(len, doubts.values())) == len(re.findall(r"\?|unknown", drawn))
+    assert sum(map(len, doubts.values())) == len(re.findall(r"\?|unknown|not tested", drawn))
     lines = run(print_status, snapshot, diagnosis, 0).splitlines()
     for reason in doubts:
         assert reason and any(line.startswith("? ") and line.endswith(f": {reason}") for line in lines)
@@ -166,7 +167,7 @@ def test_of_twenty_organizations_only_the_faulty_one_keeps_its_row():
     members = ((f"org{number}", f"site{number}", int(number < 3), 1) for number in range(20))
     network = describe_network("besu", *members)
     hung = [node for node in read_shape(network.document).nodes if node.organization == "org16"]
-    snapshot, diagnosis, *_ = examine(observe_hung_nodes(network, hung))
+    snapshot, diagnosis, *_ = examine(add_write_trials(observe_hung_nodes(network, hung), WALLET))
     _, row, rest, _ = run(print_status, snapshot, diagnosis).split("\n\n")[1].splitlines()
     assert (row.split()[1], rest) == ("org16", "  ● 19 other organizations without a fault")
     assert len(run(print_status, snapshot, diagnosis, wide=True).split("\n\n")[1].splitlines()) == 22

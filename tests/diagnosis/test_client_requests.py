@@ -79,15 +79,18 @@ def test_failures_are_forgotten_when_none_follows(seconds, line):
     assert read_line(snapshot) == line
 
 
-@pytest.mark.parametrize(("passed", "blocked"), [(0, "maker"), (4, "")])
-def test_an_unused_second_peer_helps_no_client(passed, blocked):
+@pytest.mark.parametrize(
+    ("failing", "other", "passed", "blocked"),
+    [("peer0", "peer1", 4, "maker"), ("peer1", "peer0", 0, "maker"), ("peer1", "peer0", 4, "")],
+)
+def test_only_the_peer_from_connect_makes_up_for_a_failing_one(failing, other, passed, blocked):
     snapshot = add_request_counts(
         take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
-        "maker/peer0",
+        f"maker/{failing}",
         "",
         write_calls("Submit", Unavailable=4),
     )
-    snapshot = add_request_counts(snapshot, "maker/peer1", "", write_calls("Submit", OK=passed))
+    snapshot = add_request_counts(snapshot, f"maker/{other}", "", write_calls("Submit", OK=passed))
     assert read_line(snapshot) == ("failed", "yes", blocked)
 
 

@@ -16,7 +16,15 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.naming import is_server_of
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.reachability.channel_health import evaluate_channels
-from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_COMMITTED, NOT_WRITER, ClientTrial
+from bevel_tui.records.client_trials import (
+    NO_CHANNEL,
+    NO_PLAN,
+    NO_RESPONSE,
+    NOT_COMMITTED,
+    NOT_WRITER,
+    TIMED_OUT,
+    ClientTrial,
+)
 from bevel_tui.text.enumerations import join_names
 
 #: the `step` of the broken links that trials reveal
@@ -26,6 +34,8 @@ ACCESS_STEP = "access"
 WALLET_STEP = "wallet"
 TRIAL_STEPS = frozenset({LOAD_STEP, PLAN_STEP, ACCESS_STEP, WALLET_STEP})
 _REPEATED = 2
+#: the reasons for which a call blames the contract, and not the node that passed it on
+_CONTRACT_FAILURES = frozenset({NO_RESPONSE, TIMED_OUT})
 
 
 class PlanVerdict(NamedTuple):
@@ -40,8 +50,23 @@ class PlanVerdict(NamedTuple):
 
 
 def list_trials(state: NodeState) -> list[ClientTrial]:
-    """Return the trials at the current start of a node."""
-    return [trial for answer in state.answers for trial in answer.trials]
+    """Return the trials through a forwarded port, at the current start of a node."""
+    return [trial for answer in state.answers for trial in answer.trials if not trial.address]
+
+
+def list_write_trials(state: NodeState) -> list[ClientTrial]:
+    """Return the trials that took the applications' route to a node, or were meant to."""
+    return [trial for answer in state.answers for trial in answer.trials if trial.address]
+
+
+def has_passed_write_test(state: NodeState) -> bool:
+    """Return whether a node has accepted all our requests on the applications' route."""
+    return {trial.outcome for trial in list_write_trials(state)} == {"accepted"}
+
+
+def list_failed_calls(state: NodeState) -> list[ClientTrial]:
+    """Return the trials in which a contract did not respond to a node."""
+    return [trial for trial in list_write_trials(state) if trial.reason in _CONTRACT_FAILURES]
 
 
 def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
@@ -104,8 +129,9 @@ def _can_stand_in(quorum: NodeQuorum, organization: str, layout: set[str]) -> bo
 
 
 def list_refusals(state: NodeState) -> list[ClientTrial]:
-    """Return the trials in which a node refused what every client needs, except for a missing channel."""
-    return [trial for trial in list_trials(state) if trial.outcome == "refused" and trial.reason != NO_CHANNEL]
+    """Return the trials in which a node refused what every client needs, although it has the channel."""
+    refused = (trial for answer in state.answers for trial in answer.trials if trial.outcome == "refused")
+    return [trial for trial in refused if trial.reason not in {NO_CHANNEL, *_CONTRACT_FAILURES}]
 
 
 def _name_step(trial: ClientTrial) -> str:
@@ -264,7 +290,9 @@ def has_tested_no_client(states: Sequence[NodeState]) -> bool:
     """
     outcomes = {(trial.stage, trial.outcome) for state in states for trial in list_trials(state)}
     has_served_client = any(counts.is_passing for state in states for counts in state.requests)
-    return outcomes == {("channel", "unasked")} and not has_served_client
+    return (
+        outcomes == {("channel", "unasked")} and not has_served_client and not any(map(has_passed_write_test, states))
+    )
 
 
 def describe_untested(states: Sequence[NodeState]) -> str:
@@ -279,7 +307,9 @@ def describe_untested(states: Sequence[NodeState]) -> str:
             continue
         trials = list_trials(state)
         detail = next((trial.detail for trial in trials if trial.outcome == "unasked"), "")
-        if detail:
+        if has_passed_write_test(state):
+            tested.add(state.node.organization)
+        elif detail:
             reasons.setdefault(state.node.organization, detail)
         elif trials:
             tested.add(state.node.organization)

@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
 from bevel_tui.diagnosis.health.client_trials import describe_refused_collection
 from bevel_tui.diagnosis.health.failed_relays import add_relay_links, find_unreached
 from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_untested
+from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.ledger import judge_ledger
 from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
@@ -36,6 +37,7 @@ from bevel_tui.diagnosis.health.stalls import (
     list_unshared_pools,
 )
 from bevel_tui.diagnosis.health.summary import describe_restriction, list_tolerated_nodes, summarize_verdict
+from bevel_tui.diagnosis.health.write_tests import list_untested_clients
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_run_active, is_stopped
 from bevel_tui.diagnosis.relations.open_work import is_first_deployment_open
@@ -137,6 +139,7 @@ def judge_snapshot(
         or join_reasons(evidence.failed_links.values()),
         remark=chain.note or _describe_joining(states, evidence),
         untested=(*list_untested(snapshot, network, health), *chain.untested),
+        untested_clients=dict(list_untested_clients(snapshot, shape, list_entry_nodes(evidence))),
     )
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)

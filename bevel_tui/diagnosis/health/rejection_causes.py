@@ -21,6 +21,7 @@ def is_network_at_fault(snapshot: Snapshot, state: NodeState, far_ends: Sequence
     return (
         _has_lost_all_partners(state, far_ends)
         or _has_disagreeing_endorsers(snapshot, state)
+        or _runs_other_code(snapshot, state, far_ends)
         or _has_revoked_user(snapshot, state)
     )
 
@@ -38,6 +39,17 @@ def _has_disagreeing_endorsers(snapshot: Snapshot, state: NodeState) -> bool:
     lines = (line for pod in list_node_pods(cluster, state) for line in read_log(cluster, pod, state.node.release))
     repeated = (line for line in lines if _MISMATCH in line and split_count(line)[1] > 2)
     return any((find_age(line, cluster.now) or 0.0) <= _MAX_LOG_AGE_SECONDS for line in repeated)
+
+
+def _runs_other_code(snapshot: Snapshot, state: NodeState, far_ends: Sequence[NodeState]) -> bool:
+    """Return whether one of the organization's chaincode servers was given another image than the one deployed.
+
+    Its result is the first of every transaction of that organization, and all other endorsers must match it.
+    """
+    cluster = snapshot.cluster(state.cluster)
+    servers = {end.node.release for end in far_ends if end.node.role == "chaincode"}
+    changes = (one for one in (cluster.changed if cluster else ()) if one.namespace == state.node.namespace)
+    return any(field.endswith(".image") for change in changes if change.release in servers for field in change.fields)
 
 
 def _has_revoked_user(snapshot: Snapshot, state: NodeState) -> bool:

@@ -19,12 +19,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.client_trials import find_refused_requests, has_accepted_plans
+from bevel_tui.diagnosis.health.client_trials import find_refused_requests, has_accepted_plans, list_failed_calls
 from bevel_tui.diagnosis.health.model import BrokenLink, Link
 from bevel_tui.diagnosis.health.rejection_causes import is_network_at_fault
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.naming import is_server_of
-from bevel_tui.records.snapshot import RequestCounts, Snapshot
+from bevel_tui.records.client_trials import ClientTrial
+from bevel_tui.records.snapshot import ProcessQueryResult, RequestCounts, Snapshot
 from bevel_tui.text.enumerations import join_names
 
 CHECK_CHAINCODE = (
@@ -72,6 +74,12 @@ class RequestEvaluator:
         #: the steps with repeated errors at any node
         self.stalled_steps: set[str] = set()
         self._stalled_organizations: set[str] = set()
+        failures: list[tuple[str, ProcessQueryResult | ClientTrial]] = [
+            *((one.partner, one) for one in snapshot.answers if one.contract and one.state == "silent"),
+            *((state.node.organization, trial) for state in states for trial in list_failed_calls(state)),
+        ]
+        #: our own calls to which each organization's contracts did not respond
+        self._failed_queries = group_pairs(failures)
         succeeding_steps = {counts.step for state in states for counts in state.requests if counts.is_passing}
         for state in states:
             for counts in state.requests:
@@ -158,11 +166,10 @@ class RequestEvaluator:
 
         The query tries every peer of an organization, so a failure applies to all of them.
         """
-        for answer in self._snapshot.answers if state.node.role == "peer" else ():
-            if answer.contract and (answer.partner, answer.state) == (state.node.organization, "silent"):
-                reason = f"chaincode {answer.contract} is not responding to {state.node}"
-                servers = self._list_far_ends(state, "chaincode", answer.contract)
-                yield BrokenLink("chaincode", state, reason, (answer.channel,), answer.contract, servers, answer.detail)
+        for failure in self._failed_queries.get(state.node.organization, ()) if state.node.role == "peer" else ():
+            reason = f"chaincode {failure.contract} is not responding to {state.node}"
+            servers = self._list_far_ends(state, "chaincode", failure.contract)
+            yield BrokenLink("chaincode", state, reason, (failure.channel,), failure.contract, servers, failure.detail)
 
     def _find_bypassed_contracts(self, state: NodeState) -> Iterator[BrokenLink]:
         """Yield a broken link for each chaincode that a peer does not appear to run.

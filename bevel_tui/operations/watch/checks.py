@@ -23,6 +23,7 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.health_evidence import query_ledger
 from bevel_tui.clusters.nodes.ledger_voters import read_listed_voters
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_contracts, recount_requests
+from bevel_tui.clusters.nodes.write_trials import HUNG_CONTRACT_SECONDS, ClientAccess, add_write_trials
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -38,6 +39,7 @@ from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import read_recorded_state
+from bevel_tui.platforms.common.node_questions import NotAskedError
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.trace.failures import is_traceable
@@ -55,9 +57,6 @@ if TYPE_CHECKING:
 _NODE_QUERY_INTERVAL = 10.0
 #: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
-#: Seconds before a contract that has timed out is queried again. Its peer commits no block while a query is waiting
-#: [hyperledger/fabric: core/endorser/endorser.go].
-_HUNG_CONTRACT_SECONDS = 120.0
 #: seconds that the checks get beyond one timeout, or after the nodes' responses, if these already explain an outage
 _SPARE_SECONDS = 2.0
 
@@ -146,13 +145,17 @@ def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClie
     return {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
 
 
-async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
+async def query_nodes_once(
+    watching: CheckedClusters, network: str, *, relays: bool = True, probes_endpoints: bool = True
+) -> Health:
     """Query a network's nodes, store their responses, and return the network's health."""
     recorded = watching.describe(network)
     clients = _list_clients(watching, network)
     read_voters = partial(_read_voters, watching, network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
     snapshot, facts = await query_ledger(watching.now(), recorded, clients, read_voters, earlier, relays=relays)
+    read_access = partial(_read_client_access, watching, network) if probes_endpoints else _refuse_client_access
+    snapshot = await add_write_trials(snapshot, facts, read_access, earlier.answers, is_quiet=not relays)
     if relays or not any(answer.contract for answer in snapshot.answers):
         snapshot = await _query_external_contracts(snapshot, facts, clients, earlier)
     if facts.voters == recorded.voters:
@@ -167,12 +170,25 @@ async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: b
     return evaluate_health(replace(snapshot, checks=()) if snapshot.checks else snapshot, facts)
 
 
+async def _read_client_access(watching: CheckedClusters, name: str) -> ClientAccess:
+    network = next((one for one in watching.running_networks() if one.name == name), None)
+    if network is None:
+        raise NotAskedError("skipped", "the network is not running")
+    recorded_state = read_recorded_state(network, watching.founding(name))
+    plan = omit_pending_changes(watching.planner(network, recorded_state), recorded_state, watching.planner)
+    return ClientAccess(network, plan.endpoints, await open_own_clusters(watching, network))
+
+
+async def _refuse_client_access() -> ClientAccess:
+    raise NotAskedError("skipped", "requests to the public addresses are turned off")
+
+
 async def _query_external_contracts(
     snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient], earlier: NodeAnswers
 ) -> Snapshot:
     """Add the responses of other operators' contracts, which we can only reach through our own nodes."""
     timeouts = [answer for answer in earlier.answers if answer.contract and answer.has_timed_out]
-    recent = [answer for answer in timeouts if time.time() - (answer.asked or 0.0) < _HUNG_CONTRACT_SECONDS]
+    recent = [answer for answer in timeouts if time.time() - (answer.asked or 0.0) < HUNG_CONTRACT_SECONDS]
     snapshot = _add_answers(snapshot, recent)
     answers = await query_contracts(evaluate_health(snapshot, network), network, clients, only_external=True)
     return _add_answers(snapshot, answers)
@@ -258,7 +274,7 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
 
 async def examine_nodes_once(watching: CheckedClusters, network: Network) -> bool:
     """Like `examine_once`, but send no request from this machine to the network's public endpoints."""
-    health = await query_nodes_once(watching, network.name)
+    health = await query_nodes_once(watching, network.name, probes_endpoints=False)
     return await _recount_requests(watching, network.name, health) and _has_current_nodes(health)
 
 

@@ -11,10 +11,11 @@ from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol, TypeVar
 
+from bevel_tui.platforms.common.client_routes import ClientRoute
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.chain_activity import ChainActivity
-from bevel_tui.records.client_trials import ClientTrial
+from bevel_tui.records.client_trials import ClientTrial, TrialStage
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -87,16 +88,29 @@ class QuestionSession(Protocol):
         """Enter `open_shared(self)` for the rest of the round. Every caller gets the same value or error."""
 
 
+class WriteTest(NamedTuple):
+    """The part of a transaction that writes nothing, as an application sends it to the endpoint with this `probe`.
+
+    `ask` finds the node's other trials in the session's `earlier`. It raises NotAskedError, ProbeError or OSError if it
+    cannot send its requests.
+    """
+
+    probe: str
+    stage: TrialStage
+    ask: Callable[[QuestionSession, ClientRoute], Awaitable[Sequence[ClientTrial]]]
+
+
 @dataclass(frozen=True, slots=True)
 class NodeQuestion:
     """A question for every running node that has one of `roles`.
 
     If `ask` times out, or raises NotAskedError, ProbeError, GrpcError or OSError, its report is `fallback`. While the
     ledger is healthy, a dashboard repeats a question that `is_logged` by the node only about once a minute, and keeps
-    its last report.
+    its last report. A `write_test` follows it at the one node that each organization's applications use.
     """
 
     roles: frozenset[str]
     ask: Callable[[QuestionSession], Awaitable[NodeReply]]
     is_logged: bool = True
     fallback: NodeReply = field(default_factory=NodeReply)
+    write_test: WriteTest | None = None

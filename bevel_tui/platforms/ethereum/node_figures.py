@@ -8,9 +8,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, count_outcomes, read_samples
-from bevel_tui.platforms.common.node_questions import NodeQuestion
+from bevel_tui.platforms.common.node_questions import NodeQuestion, WriteTest
 from bevel_tui.platforms.ethereum.activity.node_question import ask_node
 from bevel_tui.platforms.ethereum.activity.wallet_calls import IN_SYNC_TOLERANCE
+from bevel_tui.platforms.ethereum.activity.wallet_trial import call_as_wallet
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
 from bevel_tui.platforms.ethereum.pool_metrics import LAYERED_POOL, POOL_METRICS, SEQUENCED_POOL
@@ -34,7 +35,8 @@ _NODE_ERRORS = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILA
 #: The pool already has the transaction, which is routine for a client that retries or sends to several nodes.
 _ALREADY_KNOWN = "ETH_SEND_TX_ALREADY_KNOWN"
 _ROLES = ("validator", "member")
-QUESTIONS = (NodeQuestion(frozenset(_ROLES), ask_node, is_logged=False),)
+_WRITE_TEST = WriteTest("json-rpc", "wallet", call_as_wallet)
+QUESTIONS = (NodeQuestion(frozenset(_ROLES), ask_node, is_logged=False, write_test=_WRITE_TEST),)
 
 
 def describe_metrics(network: Network) -> NodeMetrics | None:

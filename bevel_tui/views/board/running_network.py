@@ -59,6 +59,7 @@ _CLIENT_CELLS: Mapping[Answer, Cell] = {
     "no": Cell(words="cannot write", short_words="cannot", tone="cause"),
     "unknown": Cell(words="unknown", short_words="?", tone="unknown"),
 }
+_UNTESTED_CLIENTS = Cell(words="not tested", short_words="?", tone="unknown")
 #: the columns of a cluster, by the part of a cause's location
 _PLACES = {"cluster": CLUSTER, "organization": ORGANIZATION, "gateway": GATEWAY, "name": DNS, "link": LINKS}
 
@@ -87,6 +88,8 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
         is_external = marker.is_external(organization)
         if is_external:
             cells[CLIENTS] = Cell(words=label_external_row(organization, waits))
+        elif situation.clients.get(organization) == "yes" and organization in health.untested_clients:
+            cells[CLIENTS] = _UNTESTED_CLIENTS
         elif organization in situation.clients:
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]
         rows.append(Row(cluster, organization, cells, is_external))

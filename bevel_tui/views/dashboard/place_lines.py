@@ -111,9 +111,12 @@ def _draw_results(results: Sequence[tuple[str, str, str]], canvas: Canvas) -> li
 
 def draw_clients(situation: Situation, organization: str, canvas: Canvas) -> list[Line]:
     """Say whether an organization's clients can write, and count each quorum that they depend on."""
-    verdict = situation.recovery.health.organizations.get(organization) if situation.recovery else None
+    health = situation.recovery.health if situation.recovery else None
+    verdict = health.organizations.get(organization) if health else None
     sentence = "Only its own operator can tell whether they can send transactions."
-    if verdict is not None:
+    if health and verdict and verdict.answer == "yes" and organization in health.untested_clients:
+        sentence = f"They were not tested, because {health.untested_clients[organization]}."
+    elif verdict is not None:
         sentence = f"They {describe_clients(verdict.answer, verdict.reason)}."
     lines = [*wrap(canvas, sentence, hang=0), ()]
     for meter in situation.quorums:

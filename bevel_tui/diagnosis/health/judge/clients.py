@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from bevel_tui.diagnosis.health.client_trials import list_trials
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_unqueried
 from bevel_tui.diagnosis.health.model import (
@@ -15,6 +16,8 @@ from bevel_tui.diagnosis.health.model import (
     rank_availability,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.client_routes import choose_client_node
+from bevel_tui.platforms.common.naming import is_server_of
 from bevel_tui.platforms.common.quorums import Service
 
 #: the request steps that complete the submission of a transaction
@@ -38,6 +41,12 @@ def list_entry_nodes(evidence: Evidence) -> dict[str, list[NodeState]]:
     return entries
 
 
+def choose_entry_node(entries: Sequence[NodeState]) -> NodeState:
+    """Return the one of an organization's `entries` whose address `connect` gives to its applications."""
+    by_release = {state.node.release: state for state in entries}
+    return by_release[choose_client_node(by_release)]
+
+
 def judge_clients(
     members: ServiceMembers,
     quorums: Sequence[QuorumCount],
@@ -57,10 +66,36 @@ def judge_clients(
         elif count.answer != "no":
             verdicts.append(_judge_path_to_voters(members, count.service, entries[0]))
         verdicts.append(Availability(count.answer, count.reason, count.failed_nodes))
+    used = _list_used_nodes(evidence, entries)
     verdicts += _list_obstacles(evidence, entries)
-    verdicts += _list_failing_requests(evidence, entries)
-    verdicts.append(_judge_entry_nodes(evidence, entries))
+    verdicts += _list_failing_requests(evidence, used)
+    verdicts.append(_judge_entry_nodes(evidence, used))
+    verdicts += _list_failed_servers(evidence, quorums, used[0])
     return min(*verdicts, YES, key=rank_availability)
+
+
+def _list_used_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Sequence[NodeState]:
+    """Return the nodes that clients use. On the ledgers that we ask as a client, `connect` gives ours only one."""
+    is_asked = evidence.metrics is not None or any(map(list_trials, evidence.nodes))
+    return [choose_entry_node(entries)] if is_asked and entries[0].node.managed else entries
+
+
+def _list_failed_servers(
+    evidence: Evidence, quorums: Sequence[QuorumCount], entry: NodeState
+) -> Iterator[Availability]:
+    """Yield a "no" for each contract whose servers in the clients' own organization are all down.
+
+    A peer that has a contract lets its own organization endorse first, and gives up if that fails, although the others
+    would satisfy the policy [hyperledger/fabric: internal/pkg/gateway/endorse.go].
+    """
+    bypassed = {link.contract for link in evidence.links if link.serves_clients and link.state.node == entry.node}
+    own = [state for state in evidence.nodes if state.node.organization == entry.node.organization]
+    for service in (count.service for count in quorums if count.service.contract not in {"", *bypassed}):
+        servers = [state for state in own if is_server_of(state.node.release, service.contract)]
+        is_in_use = any(node.role == "chaincode" for node in service.quorum.list_nodes())
+        is_member = evidence.metrics is None or service.channel in evidence.metrics.list_channels(entry.node)
+        if is_in_use and is_member and {state.state for state in servers} == {"down"}:
+            yield Availability("no", describe_failures(servers), tuple(servers))
 
 
 def _judge_path_to_voters(members: ServiceMembers, service: Service, entry: NodeState) -> Availability:
@@ -81,10 +116,7 @@ def _list_obstacles(evidence: Evidence, entries: Sequence[NodeState]) -> Iterato
 
 
 def _list_failing_requests(evidence: Evidence, entries: Sequence[NodeState]) -> Iterator[Availability]:
-    """Yield the failing requests at an organization's nodes.
-
-    Clients do not fail over, so another node only makes up for them if it is submitting transactions.
-    """
+    """Yield the failing requests at any of an organization's nodes, unless one of `entries` is submitting transactions."""
     affected = {link.state.node for link in evidence.links}
     requests = [counts for state in entries if state.node not in affected for counts in state.requests]
     if any(counts.is_passing and counts.step in _SUBMISSION_STEPS for counts in requests):
@@ -95,7 +127,7 @@ def _list_failing_requests(evidence: Evidence, entries: Sequence[NodeState]) -> 
 
 
 def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Availability:
-    """Judge whether an organization's clients have a working node that reaches the other organizations."""
+    """Judge whether an organization's clients have a working node."""
     if all(state.state == "down" for state in entries):
         return Availability("no", describe_failures(entries))
     reasons = {state.node: describe_failures([state]) for state in entries if state.state == "down"}
@@ -109,11 +141,4 @@ def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Avai
     waiting = {link.state.node: link.reason for link in evidence.links if link.link == "blocks"}
     if all(state.node in waiting for state in usable):
         return Availability("unknown", waiting[usable[0].node])
-    reads = [read for state in usable for read in state.relayed]
-    settled = {read.partner for read in reads if read.state == "answers"}
-    # A partner's own fault leaves no doubt about this organization. The endorsement judge has counted without it.
-    settled.update(link.state.node.organization for link in faults if link.shuts_out_partners or link.holds_up_peer)
-    for read in reads:
-        if read.partner not in settled:
-            return Availability("unknown", f"connectivity from {read.organization} to {read.partner} is unconfirmed")
     return YES

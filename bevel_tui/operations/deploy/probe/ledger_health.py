@@ -20,6 +20,7 @@ from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.nodes.health_evidence import list_objects, query_ledger, read_cluster
 from bevel_tui.clusters.nodes.ledger_voters import read_listed_voters
 from bevel_tui.clusters.nodes.node_queries import query_contracts
+from bevel_tui.clusters.nodes.write_trials import ClientAccess, add_write_trials
 from bevel_tui.clusters.shared_connections import end_observation, get_shared_connections
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.client_trials import PLAN_STEP
@@ -106,7 +107,8 @@ async def check_ledger_health(
         await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
     for result in list_revised_checks(snapshot):
         revise(result)
-    (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters, retry))
+    snapshot = await _add_contract_responses(snapshot, clusters, retry)
+    (line,) = list_ledger_lines(await _add_write_trials(snapshot, proposal, clusters))
     line = _name_silent_clusters(line, proposal)
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
@@ -168,6 +170,15 @@ async def _add_contract_responses(
     query = partial(query_contracts, health, network, _list_clients(clusters))
     answers = () if health.is_changing else await query_until_resolved(query, retry)
     return replace(snapshot, answers=snapshot.answers + answers) if answers else snapshot
+
+
+async def _add_write_trials(
+    snapshot: Snapshot, proposal: Proposal, clusters: Mapping[str, ConnectedCluster]
+) -> Snapshot:
+    async def read_access() -> ClientAccess:
+        return ClientAccess(proposal.reachable_network, proposal.plan.endpoints, clusters)
+
+    return await add_write_trials(snapshot, snapshot.networks[0], read_access)
 
 
 async def query_until_resolved(

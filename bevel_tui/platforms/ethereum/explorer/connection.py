@@ -8,6 +8,7 @@ from urllib.parse import quote
 
 from bevel_tui.platforms.common.certificates.enrolment_records import leads_to_root
 from bevel_tui.platforms.common.chain_id import is_chain_id_omitted
+from bevel_tui.platforms.common.client_routes import choose_client_node
 from bevel_tui.platforms.common.explorer.module_protocols import ClientEnvironment, PublicText, locate_issuer_roots
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -96,15 +97,12 @@ def _build_environment(node: Mapping[str, object], files: Mapping[str, str], cha
 def _choose_client_nodes(
     network: Network, endpoints: Sequence[Endpoint], nodes: Collection[Mapping[str, object]]
 ) -> dict[str, Mapping[str, object]]:
-    """Return the entry of the node that each own organization's applications use, unless its token is unknown.
-
-    Members come first, because validators are not meant to serve applications.
-    """
+    """Return the entry of the node that each own organization's applications use, unless its token is unknown."""
     with_token = {endpoint.organization for endpoint in endpoints if endpoint.token is not None}
-    members_first = sorted(nodes, key=lambda node: not str(node["node"]).startswith("member"))
     chosen = {}
     for organization in network.organizations:
-        node = next((node for node in members_first if node["organization"] == organization.name), None)
+        own_nodes = {str(node["node"]): node for node in nodes if node["organization"] == organization.name}
+        node = own_nodes.get(choose_client_node(own_nodes))
         if organization.managed and node and ("tokenFile" in node or organization.name not in with_token):
             chosen[organization.name] = node
     return chosen

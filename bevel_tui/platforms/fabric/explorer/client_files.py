@@ -12,6 +12,7 @@ from pathlib import Path
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
+from bevel_tui.platforms.common.client_routes import choose_client_node
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.queries.peer_gateway import (
@@ -82,7 +83,8 @@ def _choose_organization(network: Network, access: ContractAccess, identity: Cli
 async def _read_settings(
     network: Network, access: ContractAccess, organization: Organization, user: str
 ) -> dict[str, object]:
-    peer = (await list_peers(network, access, organization))[0]
+    peers = {peer.endpoint.release: peer for peer in await list_peers(network, access, organization)}
+    peer = peers[choose_client_node(peers)]
     own_channels = [channel.name for channel in channels(network) if organization.name in channel.participants]
     places = {one.name: [name for name in one.channels if name in own_channels] for one in chaincodes(network)}
     return _describe_route(network, access, organization, peer) | {

@@ -9,12 +9,13 @@ from functools import partial
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.checks import Checks, HeadReader, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
-from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
+from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession, WriteTest
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric import chart_names
 from bevel_tui.platforms.fabric.chart_names import OPERATIONS_PORT
+from bevel_tui.platforms.fabric.health.chaincode_trials import call_chaincodes
 from bevel_tui.platforms.fabric.health.client_trials import ask_as_client
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
@@ -87,6 +88,7 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
 
 
 _TIMED_OUT = ClientTrial("channel", "unasked", detail="the peer gave no result in time", reason="cluster-error")
+_WRITE_TEST = WriteTest("fabric-grpc", "call", call_chaincodes)
 
 
 async def _ask_as_client(session: QuestionSession) -> NodeReply:
@@ -151,7 +153,9 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         relay=describe_relay(network),
         questions=(
             NodeQuestion(frozenset({"peer", "orderer"}), _connect_early),
-            NodeQuestion(frozenset({"peer"}), _ask_as_client, fallback=NodeReply((_TIMED_OUT,))),
+            NodeQuestion(
+                frozenset({"peer"}), _ask_as_client, fallback=NodeReply((_TIMED_OUT,)), write_test=_WRITE_TEST
+            ),
             CONFIGURATION_QUESTION,
         ),
     )

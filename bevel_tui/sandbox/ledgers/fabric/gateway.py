@@ -223,6 +223,7 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
     peers, failures = _find_peers(world, call, component, endorsers, compares_results=True)
     if not endorsers:
+        _require_first_endorsement(world, component, peers, failures)
         groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
         endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
     if not endorsers or not peers.keys() >= set(endorsers):
@@ -235,6 +236,16 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     header = read_bytes(signed, 1, 1)
     payload = encode((1, header), (2, encode((1, encode((1, read_bytes(header, 2)), (2, action))))))
     return encode((1, encode((1, payload))))
+
+
+def _require_first_endorsement(
+    world: World, component: Component, peers: Container[str], failures: list[bytes]
+) -> None:
+    """Raise GrpcError if the gateway's own organization has the chaincode, but none of its peers could run it."""
+    msp, _ = identify_node(world, digest(component.certificate or b""), blocks.PEER_PORT)
+    own_failures = [failure for failure in failures if read_text(failure, 2) == msp]
+    if own_failures and msp not in peers:
+        raise _build_endorsement_error(own_failures)
 
 
 def submit(world: World, component: Component, request: bytes) -> bytes:

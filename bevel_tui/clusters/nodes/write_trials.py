@@ -1,0 +1,193 @@
+"""Test each of our organizations the way that its applications go, without sending a transaction.
+
+The test follows the nodes' queries, because it calls contracts, and a peer commits no block while a call to a hung
+contract is waiting. It takes one connection for each organization.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bevel_tui.clusters.ca_certificates import read_trusts
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, measure_clock_offsets, open_node
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.write_tests import find_write_test
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.masking.redaction import mask_text
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.client_routes import ClientRoute, choose_client_node
+from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, WriteTest
+from bevel_tui.reachability.dns.resolver import Resolver
+from bevel_tui.reachability.protocols.address_families import choose_address
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.records.client_trials import TIMED_OUT, ClientTrial
+from bevel_tui.records.errors import BevelError, describe_exception
+from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
+from bevel_tui.records.steps import Endpoint
+from bevel_tui.system.tasks import SharedResults, gather_all
+from bevel_tui.text.name_syntax import is_ip
+
+#: Seconds before a contract that has timed out is called again [hyperledger/fabric: core/endorser/endorser.go]
+HUNG_CONTRACT_SECONDS = 120.0
+#: a node's organization, release and start
+_Start = tuple[str, str, str]
+
+
+@dataclass(frozen=True, slots=True)
+class ClientAccess:
+    """The planned endpoints of a network, and our clusters by the names that its preset gives them."""
+
+    network: Network
+    endpoints: Sequence[Endpoint]
+    clusters: Mapping[str, ConnectedCluster]
+
+
+async def add_write_trials(
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    read_access: Callable[[], Awaitable[ClientAccess]],
+    earlier: Sequence[ProcessQueryResult] = (),
+    *,
+    is_quiet: bool = False,
+) -> Snapshot:
+    """Return the snapshot with the trials added to the answers of the nodes that applications use.
+
+    `earlier` are the previous round's answers. If it `is_quiet`, a round repeats no trial that was accepted then.
+    `read_access` raises NotAskedError if no request may be sent.
+    """
+    shape = read_shape(network.document)
+    test = find_write_test(shape) if shape else None
+    if test is None:
+        return snapshot
+    if any(trial.address for answer in snapshot.answers for trial in answer.trials):
+        snapshot = replace(snapshot, answers=tuple(map(_drop_write_trials, snapshot.answers)))
+    health = evaluate_health(snapshot, network)
+    trials = _keep_trials(earlier, is_quiet=is_quiet)
+    states = [state for state in _list_client_nodes(health) if _identify_node(state) not in trials]
+    tester = _WriteTester(test, health, measure_clock_offsets(snapshot), read_access, SharedResults())
+    try:
+        trials |= dict(zip(map(_identify_node, states), await gather_all(map(tester.try_node, states)), strict=True))
+    finally:
+        await tester.shared.close()
+    answers = []
+    for answer in snapshot.answers:
+        own = () if answer.partner or answer.network != network.name else trials.pop(_identify_answer(answer), ())
+        answers.append(replace(answer, trials=(*answer.trials, *own)) if own else answer)
+    return replace(snapshot, answers=tuple(answers))
+
+
+def _identify_node(state: NodeState) -> _Start:
+    return state.node.organization, state.node.release, state.start
+
+
+def _identify_answer(answer: ProcessQueryResult) -> _Start:
+    return answer.organization, answer.node, answer.start
+
+
+def _drop_write_trials(answer: ProcessQueryResult) -> ProcessQueryResult:
+    return replace(answer, trials=tuple(trial for trial in answer.trials if not trial.address))
+
+
+def _keep_trials(earlier: Sequence[ProcessQueryResult], *, is_quiet: bool) -> dict[_Start, Sequence[ClientTrial]]:
+    kept: dict[_Start, Sequence[ClientTrial]] = {}
+    for answer in earlier:
+        trials = [trial for trial in answer.trials if trial.address]
+        is_hung = any(one.reason == TIMED_OUT and time.time() - one.asked < HUNG_CONTRACT_SECONDS for one in trials)
+        if is_hung or (is_quiet and {trial.outcome for trial in trials} == {"accepted"}):
+            kept[_identify_answer(answer)] = trials
+    return kept
+
+
+def _list_client_nodes(health: Health) -> list[NodeState]:
+    """Return the node that each of our organizations' applications use, if it has been queried."""
+    states = []
+    for organization in health.organizations:
+        own = {state.node.release: state for state in health.nodes if state.node.organization == organization}
+        state = own[choose_client_node(own)]
+        if state.node.managed and state.answers:
+            states.append(state)
+    return states
+
+
+@dataclass(frozen=True, slots=True)
+class _WriteTester:
+    """Makes the trials of one round."""
+
+    test: WriteTest
+    health: Health
+    clock_offsets: Mapping[str, float]
+    read_access: Callable[[], Awaitable[ClientAccess]]
+    shared: SharedResults[Any]
+
+    async def try_node(self, state: NodeState) -> Sequence[ClientTrial]:
+        """Return a node's trials, or else a single one that says why none was made."""
+        address = str(state.node)
+        untested = ClientTrial(self.test.stage, "unasked", asked=time.time())
+        try:
+            self._require_working_path(state)
+            access: ClientAccess = await self.shared.get("access", self.read_access)
+            endpoint = self._find_endpoint(access, state)
+            address = f"{endpoint.host}:{endpoint.port}"
+            trials = await self._try_endpoint(access, state, endpoint)
+        except NotAskedError as error:
+            trials = [replace(untested, reason=error.reason, detail=str(error))]
+        except (ProbeError, OSError) as error:
+            detail = f"this machine cannot reach {address} ({describe_exception(error)})"
+            trials = [replace(untested, reason="unreachable", detail=detail)]
+        except (ApiError, BevelError):
+            trials = [replace(untested, reason="cluster-error", detail=f"cluster {state.cluster} could not be read")]
+        return [replace(trial, address=address, detail=mask_text(trial.detail)) for trial in trials]
+
+    def _require_working_path(self, state: NodeState) -> None:
+        organization = state.node.organization
+        links = (link for link in self.health.broken_links if link.state.node.organization == organization)
+        if self.health.is_changing:
+            raise NotAskedError("skipped", "a bevel-tui run is changing the network")
+        if organization in self.health.blocked or any(link.holds_up_peer for link in links):
+            raise NotAskedError("skipped", "a fault on their path had already been found")
+
+    def _find_endpoint(self, access: ClientAccess, state: NodeState) -> Endpoint:
+        wanted = (state.node.organization, state.node.release, self.test.probe)
+        for endpoint in access.endpoints:
+            if (
+                endpoint.organization,
+                endpoint.release,
+                endpoint.probe,
+            ) == wanted and endpoint.cluster in access.clusters:
+                return endpoint
+        raise NotAskedError("missing", f"the address of {state.node} is not known")
+
+    async def _try_endpoint(self, access: ClientAccess, state: NodeState, endpoint: Endpoint) -> Sequence[ClientTrial]:
+        cluster = access.clusters[endpoint.cluster]
+        offset = self.clock_offsets.get(state.cluster, 0.0)
+        async with open_node(access.network, state.node, state.pod, cluster.client, clock_offset=offset) as session:
+            trust = (await read_trusts(cluster, [endpoint])).get(endpoint.id)
+            route = ClientRoute(endpoint, await self._find_target(access, session, endpoint), trust)
+            reply = NodeReply(tuple(trial for answer in state.answers for trial in answer.trials))
+            return await self.test.ask(replace(session, earlier=reply), route)
+
+    async def _find_target(self, access: ClientAccess, session: ForwardedSession, endpoint: Endpoint) -> Target:
+        if not endpoint.exposed:  # `connect` tells these applications to forward the port
+            target = await session.forward_port(endpoint.service_port)
+            return replace(target, host=endpoint.host) if endpoint.over_tls else target
+        cluster = access.clusters[endpoint.cluster]
+        dialer, resolver = await self.shared.get(("names", cluster.name), lambda: _read_names(cluster, access.network))
+        via = endpoint.host
+        if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
+            lookup = await resolver.lookup(endpoint.host, is_in_use=True)
+            if not lookup.addresses:
+                raise NotAskedError("unreachable", f"this machine cannot resolve {endpoint.host}")
+            via = choose_address(lookup.addresses, endpoint.host)
+        return Target(endpoint.host, endpoint.port, via, dialer, session.seconds)
+
+
+async def _read_names(cluster: ConnectedCluster, network: Network) -> tuple[Dialer, Resolver]:
+    return await read_dialer(cluster), make_resolver(cluster, network)
