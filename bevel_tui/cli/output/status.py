@@ -65,6 +65,8 @@ JSON_VERSION = 1
 #: the width of a cause's mark and number, and of the label of a single fix
 _INDENT = 5
 _JSON_STATES: dict[ExitCode, State] = {ExitCode.FINDINGS: "failed", ExitCode.UNKNOWN: "unknown"}
+#: how many causes `status` prints if there are more than a screen can take
+_MAX_CAUSES = 8
 _DRIFT_FIELDS = ("kind", "namespace", "name", "release", "fields", "by", "when")
 
 _REPEAT_CHECKS = NextAction("Deploy", "deploy", "The last deployment's checks failed. To repeat them")
@@ -86,7 +88,7 @@ def print_status(
             numbers = [number for number, cause in enumerate(explanation.causes, 1) if cause.role != "waiting"]
         if wide:
             print_details(printer, overview(own, explanation.diagnosis))
-        _print_brief_causes(printer, own, explanation, numbers, wide=wide)
+        numbers = _print_brief_causes(printer, own, explanation, numbers, wide=wide)
         _print_notes(printer, notes, is_section=not numbers)
         if situation.state.has_nodes:
             _print_fixes(printer, own, explanation, numbers)
@@ -95,7 +97,7 @@ def print_status(
         printer.line(f"No network was found. To deploy one: {DEPLOY.spell()}")
         explanation = explain_networks(snapshot, diagnosis)
         numbers = list(range(1, len(explanation.causes) + 1))
-        _print_brief_causes(printer, snapshot, explanation, numbers, wide=wide)
+        numbers = _print_brief_causes(printer, snapshot, explanation, numbers, wide=wide)
         _print_fixes(printer, snapshot, explanation, numbers)
 
 
@@ -145,12 +147,14 @@ def _print_boards(
 
 def _print_brief_causes(
     printer: TextStream, snapshot: Snapshot, explanation: CauseList, numbers: Sequence[int], *, wide: bool
-) -> None:
+) -> list[int]:
+    """Print the causes with these numbers, or the first few of very many, and return the numbers of those printed."""
     if not numbers:
-        return
+        return []
     printer.line("")
     margin = " " * _INDENT
-    for number in numbers:
+    shown = list(numbers if wide or len(numbers) <= _MAX_CAUSES + 1 else numbers[:_MAX_CAUSES])
+    for number in shown:
         cause = explanation.causes[number - 1]
         full_text = (f"{cause.sentence}  [{cause.finding.code}]", *cause.evidence)
         headline, *details = full_text if wide else shorten_cause(snapshot, cause, unicode=printer.unicode)
@@ -159,7 +163,10 @@ def _print_brief_causes(
             printer.line(margin, detail, hang=_INDENT)
         differences = [one for one in cause.differences if wide or one.source != "log"]
         printer.paragraphs(list_difference_paragraphs(differences, margin, is_brief=not wide))
+    if len(shown) < len(numbers):
+        printer.line(margin, f"There are {len(numbers) - len(shown)} more causes, which -o wide shows.", hang=_INDENT)
     print_outlook(printer, explanation, margin)
+    return shown
 
 
 def _print_notes(printer: TextStream, notes: Sequence[StatusNote], *, is_section: bool = True) -> None:

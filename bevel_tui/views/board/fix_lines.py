@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.text.display.state_labels import Line, strip_styles
 from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_for_terminal
+from bevel_tui.text.enumerations import join_numbers
 from bevel_tui.text.shell import split_sequence
 from bevel_tui.views.findings.problems import EFFECTS
 
@@ -30,7 +31,7 @@ def draw_fixes(
     """Draw each fix with `draw_fix`. It names its causes, unless it repairs all of the `numbers`."""
     for fix in fixes:
         is_for_all = len(fixes) == 1 and set(fix.causes) >= set(numbers)
-        label = _LABEL if is_for_all or not fix.causes else f"Fix {','.join(map(str, fix.causes))}  "
+        label = _LABEL if is_for_all or not fix.causes else f"Fix {join_numbers(fix.causes)}  "
         yield from draw_fix(fix, canvas, label=label, must_fit=must_fit)
 
 

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, measure, wrap
+from bevel_tui.text.enumerations import join_numbers
 from bevel_tui.views.board.model import (
     BLANK,
     WORST_FIRST,
@@ -35,6 +36,8 @@ _SIGNS: Mapping[MarkState, tuple[str, str, str]] = {
 #: the most nodes that a cell shows one by one, and the most rows that `folds` leaves alone
 _MAX_SIGNS = 5
 _MAX_ROWS = 12
+#: the most numbers or ranges of causes in one cell
+_MAX_NUMBERS = 3
 _MARGIN = 2
 #: Two cells between columns leave room for the brackets around a selected cell.
 _GAP = 2
@@ -166,7 +169,7 @@ def _draw_marks(marks: Sequence[Mark], canvas: Canvas) -> Iterator[Span]:
         yield draw_mark(shown, unicode=canvas.unicode)
     numbers = sorted({mark.cause for mark in marks if mark.cause})
     if numbers:
-        yield f" {','.join(map(str, numbers))}", _SIGNS[state][2]
+        yield f" {join_numbers(numbers, most=_MAX_NUMBERS)}", _SIGNS[state][2]
     if len(marks) > _MAX_SIGNS:
         working = sum(mark.state == "ok" for mark in marks)
         yield f" ({working} of {len(marks)})" if numbers else f" {working} of {len(marks)}", "dim"
