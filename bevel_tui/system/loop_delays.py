@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
@@ -31,15 +30,16 @@ class LoopDelays:
         self._timer.cancel()
         self._periods.append((self._timer.when(), self._loop.time()))
 
-    def could_cause_timeout(self, timeout: float, within: float = math.inf) -> bool:
-        """Return whether the loop was late for most of any `timeout` seconds that ended in the last `within` seconds."""
-        earliest = self._loop.time() - within
-        ends = (end for _, end in self._periods if end >= earliest)
-        return any(self._sum_delays(end - timeout, end) > max(timeout / 2, _ORDINARY_SECONDS) for end in ends)
+    def could_cause_timeout(self, seconds: float, age: float) -> bool:
+        """Return whether the loop was late for most of a wait of `seconds` that ended `age` seconds ago."""
+        end = self._loop.time() - age
+        overlaps = (min(last, end) - max(first, end - seconds) for first, last in self._periods)
+        return sum(overlap for overlap in overlaps if overlap > 0) > max(seconds / 2, _ORDINARY_SECONDS)
 
-    def _sum_delays(self, start: float, end: float) -> float:
-        """Return the length of the periods that end in an interval."""
-        return sum(max(last - first, 0.0) for first, last in self._periods if start <= last <= end)
+    def could_cause_any_timeout(self, seconds: float) -> bool:
+        """Return whether the loop was late for most of any wait of `seconds`."""
+        now = self._loop.time()
+        return any(self.could_cause_timeout(seconds, now - last) for _, last in self._periods)
 
 
 @asynccontextmanager

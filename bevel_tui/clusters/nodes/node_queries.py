@@ -242,7 +242,7 @@ async def _query_all(
         answers.append(querier.make_answer(state, program, reply, reports[state.node]))
         if max(reply.seconds, querier.latencies.get(state.cluster, 0.0)) > querier.seconds / 2:
             slow_clusters.add(state.cluster)
-    excuses = _list_excuses(states, slow_clusters, is_overloaded=delays.could_cause_timeout(querier.seconds))
+    excuses = _list_excuses(states, slow_clusters, is_overloaded=delays.could_cause_any_timeout(querier.seconds))
     excused = [_excuse_timeout(answer, excuses) for answer in answers]
     return excused, excused != answers
 

@@ -197,8 +197,7 @@ async def check_endpoints(
     results.reset_local(step.cluster, (one for one in step.endpoints if one.id not in reach.uninstalled_ids))
     gateway = find_gateway_step(run.plan, step.cluster)
     async for result in reach.check(access, step, gateway, retry, settled=settled, ready=ready):
-        results.add_local(result)
-        yield result
+        yield results.add_local(result)
 
 
 def summarize_results(results: list[CheckResult]) -> Result:

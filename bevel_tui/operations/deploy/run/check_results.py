@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable
 from itertools import chain
 
@@ -9,6 +10,7 @@ from bevel_tui.reachability.ledger_summary import Words, summarize_ledger_checks
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.system.loop_delays import TOO_BUSY, LoopDelays
 
 #: The code of a `PodReport`'s problem if no pod was needed, as opposed to one that could not run.
 NOTHING_TO_PROBE = "nothing-to-probe"
@@ -17,6 +19,10 @@ NOTHING_TO_PROBE = "nothing-to-probe"
 def select_latest(results: Iterable[CheckResult]) -> list[CheckResult]:
     """Return the last result of each check, in the order in which the checks first appear."""
     return list({(one.id, one.cluster, one.target, one.vantage): one for one in results}.values())
+
+
+def _may_have_timed_out(result: CheckResult) -> bool:
+    return result.status == "failed" and (result.id.startswith("dns-") or (result.code or "").endswith("-timeout"))
 
 
 class CheckResults:
@@ -35,6 +41,8 @@ class CheckResults:
         self.reports: dict[str, PodReport] = {}
         #: Each cluster's endpoints, with their resolved addresses.
         self.endpoints: dict[str, tuple[Endpoint, ...]] = {}
+        #: How this machine was held up during each cluster's checks.
+        self.delays: dict[str, LoopDelays] = {}
 
     @property
     def local(self) -> list[CheckResult]:
@@ -51,9 +59,19 @@ class CheckResults:
         self._local = {key: result for key, result in self._local.items() if result.cluster != cluster}
         self.endpoints[cluster] = tuple(endpoints)
 
-    def add_local(self, result: CheckResult) -> None:
-        """Record the result of a check from this machine, replacing any earlier result of the same check."""
+    def add_local(self, result: CheckResult) -> CheckResult:
+        """Record the result of a check from this machine, replacing any earlier result of the same check.
+
+        Return what was recorded. A timeout that this machine may have caused counts as not checked.
+        """
+        delays = self.delays.get(result.cluster)
+        if delays and _may_have_timed_out(result):
+            age = time.time() - (result.checked_at or 0.0)
+            if delays.could_cause_timeout(result.duration, age):
+                place = result.model_dump(include={"id", "category", "cluster", "target", "checked_at"})
+                result = CheckResult(**place, status="skipped", summary=f"not checked: {TOO_BUSY}")
         self._local[result.id, result.cluster, result.target] = result
+        return result
 
     def list_all(self) -> list[CheckResult]:
         """Return the latest result of every check."""

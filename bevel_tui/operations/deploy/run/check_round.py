@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep
+from bevel_tui.system.loop_delays import measure_delays
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict, Reachability
@@ -44,7 +45,9 @@ class CheckRound(ABC):
         self._stages[step.cluster] = 0
         try:
             await asyncio.sleep(0)  # the steps that were started with this one must join before it begins
-            await self._run_stages(step)
+            async with measure_delays() as delays:
+                self.results.delays[step.cluster] = delays
+                await self._run_stages(step)
             self._stages[step.cluster] = math.inf
         except BaseException:
             del self._stages[step.cluster]

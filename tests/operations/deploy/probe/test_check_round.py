@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from types import SimpleNamespace
 
 import looptime  # noqa: F401 - its marker makes time virtual
@@ -107,3 +108,28 @@ async def test_retry_forgets_the_failures_of_the_earlier_attempt() -> None:
         checks.comparisons = [CheckResult(id="ledger-blocks", cluster="east", target=target, status=status, summary="")]
         assert await checks.run_share(EAST) == checks.comparisons
         assert checks.summary.status == status
+
+
+@pytest.mark.parametrize(
+    ("check", "code", "held_up", "status"),
+    [
+        ("tls-handshake", "tls-timeout", 4.0, "skipped"),
+        ("dns-resolves", "dns-unreachable", 4.0, "skipped"),
+        ("tls-handshake", "tls-timeout", 0.0, "failed"),
+        ("tls-handshake", "tls-expired", 4.0, "failed"),
+    ],
+)
+async def test_a_timeout_while_this_process_was_held_up_is_no_failure(check, code, held_up, status, monkeypatch):
+    loop = asyncio.get_running_loop()
+    read_time = loop.time
+
+    class HeldUpRound(ScriptedRound):
+        async def check_from_here(self, step):
+            monkeypatch.setattr(loop, "time", lambda: read_time() + held_up)
+            await asyncio.sleep(5.0 - held_up)
+            failure = CheckResult(id=check, cluster="east", target="peer0", status="failed", summary="", code=code)
+            self.results.add_local(failure.model_copy(update={"duration": 5.0, "checked_at": time.time()}))
+
+    checks = HeldUpRound({})
+    await checks.run_share(EAST)
+    assert [result.status for result in checks.results.local] == [status]
