@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.kubernetes_objects.volume_marks import read_workload_mark
 from bevel_tui.network.changes.node_effects import find_refused_downgrade
 from bevel_tui.records.node_traits import RevisionImage
@@ -18,6 +19,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, revision_key
 _IMAGE_FIELD = re.compile(r"template\.spec\.containers\[([^]]+)\]\.image")
 
 
+@cache_in_snapshot
 def advise_on_newer_image(snapshot: ClusterSnapshot, namespace: str, release: str, revision: int = 0) -> Remedy | None:
     """Return the remedy that replaces a repair, or a rollback to `revision`, or None if that downgrades no node's data."""
     restored = snapshot.revision_images.get(revision_key(namespace, release, revision), ())
