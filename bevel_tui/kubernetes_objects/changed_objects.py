@@ -19,6 +19,7 @@ from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.text.differing_parts import cut_to_difference
 from bevel_tui.text.structured_files import read_fields
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
@@ -33,6 +34,8 @@ REMOVED = " (removed)"
 REFORMATTED = " (formatting)"
 #: maximum number of lines or items to show for a value
 _SHOWN_PARTS = 4
+#: how many characters of a value fit into a cause
+_BRIEF_VALUE_LENGTH = 40
 #: the fields that are used to display a list item; any other field may contain secrets
 _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
 _ACCOUNT = re.compile(r"(?:0x)?[0-9a-fA-F]{40}")
@@ -107,17 +110,18 @@ def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
     return [operation for patch in patches for operation in patch]
 
 
-def describe_field(change: ChangedObject, field: str) -> str:
+def describe_field(change: ChangedObject, field: str, *, is_brief: bool = False) -> str:
     """Describe a changed field, such as ``type: LoadBalancer -> ClusterIP``.
 
-    If the values are masked or unknown, return only the field name.
+    If the values are masked or unknown, return only the field name. `is_brief` cuts long values to where they differ.
     """
     name = _shorten_field(field)
     old, new = change.values.get(field, ("", ""))
     if {old, new} <= {"", MASK}:
         return name.strip("()") if field in (DELETED, CREATED) else name
     name = name.removesuffix(ADDED).removesuffix(REMOVED)
-    return f"{name}: {old or '(nothing)'} -> {new or '(nothing)'}"
+    before, after = cut_to_difference(old, new, _BRIEF_VALUE_LENGTH) if is_brief else (old, new)
+    return f"{name}: {before or '(nothing)'} -> {after or '(nothing)'}"
 
 
 def describe_edit(change: ChangedObject, field: str) -> str:
@@ -139,12 +143,12 @@ def _shorten_field(field: str) -> str:
     return field.removeprefix("template.spec.").removeprefix("data.")
 
 
-def describe_fields(change: ChangedObject) -> str:
+def describe_fields(change: ChangedObject, *, is_brief: bool = False) -> str:
     """Describe the first changed field with its values, followed by the number of other changed fields."""
     others = len(change.fields) - 1
     more = f", and {others} more field{'s' if others > 1 else ''}" if others > 0 else ""
     fields = sorted(change.fields, key=lambda field: field == "replicas")  # a stopped workload is evident anyway
-    return "".join(describe_field(change, field) for field in fields[:1]) + more
+    return "".join(describe_field(change, field, is_brief=is_brief) for field in fields[:1]) + more
 
 
 def name_object(change: ChangedObject | ObjectRef) -> str:

@@ -162,7 +162,7 @@ def _build_patch_command(change: ChangedObject) -> ShellCommand:
 
 def describe_change(change: ChangedObject, now: float) -> str:
     """Describe a change, for example ``type: LoadBalancer -> ClusterIP, with kubectl-patch, 5 minutes ago``."""
-    return ", ".join(filter(None, (describe_fields(change), describe_provenance(change, now))))
+    return ", ".join(filter(None, (describe_fields(change, is_brief=True), describe_provenance(change, now))))
 
 
 def describe_provenance(change: ChangedObject, now: float) -> str:

@@ -29,9 +29,9 @@ def draw_cause_label(chain: CausalChain, number: int) -> Line:
 
 
 def draw_cause(chain: CausalChain, number: int, situation: Situation | None, canvas: Canvas) -> list[Line]:
-    """Draw what is wrong, and what is at risk or in doubt. The sentence is cut to make room, but the risk never is."""
+    """Draw what is wrong, and what is at risk or in doubt. Neither takes lines from the other."""
     consequence = wrap_fact(canvas, _MARGIN, _describe_consequence(chain, situation))
-    room = Canvas(canvas.width, max(1, _CAUSE_LINES - len(consequence)))
+    room = Canvas(canvas.width, _CAUSE_LINES)
     sentence = wrap_briefly(room, *draw_cause_label(chain, number), (chain.links[0].text, "bold"), hang=len(_MARGIN))
     return sentence + consequence
 

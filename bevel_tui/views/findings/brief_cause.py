@@ -18,7 +18,7 @@ _WIDTH = 74
 
 
 def shorten_cause(snapshot: Snapshot, cause: ExplainedCause, *, unicode: bool = True) -> list[str]:
-    """Return what is wrong, and then the manual change behind it. Together, they fill at most three lines."""
+    """Return what is wrong, and then the manual change behind it. Only the first is ever cut, to three lines at most."""
     finding = cause.finding
     facts = finding.facts
     headline = cause.sentence
@@ -33,10 +33,8 @@ def shorten_cause(snapshot: Snapshot, cause: ExplainedCause, *, unicode: bool = 
     subject = name_subject(finding) if facts.symptom else locate_subject(finding)  # a symptom names its place
     named_change = f"{subject} was changed: {facts.change}"
     if not facts.symptom and _count_lines(headline) + _count_lines(facts.change) > _MAX_LINES:
-        return [_cut(named_change, _MAX_LINES, unicode=unicode)]
-    headline = _cut(headline, _MAX_LINES - 1, unicode=unicode)
-    room = _MAX_LINES - _count_lines(headline)
-    return [headline, _cut(named_change if facts.symptom else facts.change, room, unicode=unicode)]
+        return [named_change]
+    return [_cut(headline, _MAX_LINES, unicode=unicode), named_change if facts.symptom else facts.change]
 
 
 def _count_lines(text: str) -> int:

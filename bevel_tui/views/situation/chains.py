@@ -275,7 +275,7 @@ def _describe_edit(change: ChangedObject) -> str:
     if change.fields in ((CREATED,), (DELETED,)):
         return describe_manual_change(change)
     means = f", with {change.by}" if change.by else ""
-    return f"Changed {describe_fields(change)} in {change.kind} {change.name}{means}."
+    return f"Changed {describe_fields(change, is_brief=True)} in {change.kind} {change.name}{means}."
 
 
 def describe_manual_change(change: ChangedObject) -> str:
@@ -283,7 +283,7 @@ def describe_manual_change(change: ChangedObject) -> str:
     means = f" with {change.by}" if change.by else ""
     if change.fields in ((CREATED,), (DELETED,)):
         return f"{'Created' if change.fields == (CREATED,) else 'Deleted'}{means}: {name_object(change)}."
-    return f"Changed{means}: {name_object(change)} ({describe_fields(change)})."
+    return f"Changed{means}: {name_object(change)} ({describe_fields(change, is_brief=True)})."
 
 
 def list_current_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
