@@ -16,10 +16,12 @@ from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import Probe, read
+from bevel_tui.reachability.trace.layout import list_machine_addresses
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.trace import UNCONNECTED
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
 _LINES = 5000
@@ -82,7 +84,17 @@ async def run_probe(
         problem = Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset).")
         return replace(base, took=took(), problem=problem)
     machines = await _list_resolver_machines(access) if probe_log.resolver_failures else ()
-    return replace(base, took=took(), probe_log=probe_log, resolver_machines=machines, finished_at=time.time())
+    report = replace(base, took=took(), probe_log=probe_log, resolver_machines=machines, finished_at=time.time())
+    outcomes = {reading.outcome for readings in probe_log.links.values() for reading in readings.values()}
+    return replace(report, source_addresses=await _list_source_addresses(access)) if outcomes & UNCONNECTED else report
+
+
+async def _list_source_addresses(access: ConnectedCluster) -> tuple[str, ...]:
+    """Return the addresses that a firewall must admit, or none if the cluster's machines cannot be read."""
+    try:
+        return list_machine_addresses(map(KubeObject, await access.client.list("v1", "Node")))
+    except ApiError:
+        return ()
 
 
 async def _list_resolver_machines(access: ConnectedCluster) -> tuple[str, ...]:

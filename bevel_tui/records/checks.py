@@ -55,9 +55,15 @@ class CheckResult(AdvisedRecord, BaseModel):
 
 #: the check of whether one cluster reaches another's gateway, which also works before there are any nodes
 LINK_CHECK = "cluster-link"
+#: the same check in a network whose nodes are installed, where it covers each hostname
+PATH_CHECK = "cluster-path"
+#: a fact of a blocked ``cluster-path``: the code that a ``cluster-link`` result has for the same fault
+FAULT_FACT = "fault"
 #: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's
 #: results for DNS, TCP and TLS. ``ok`` means success, ``-`` means not tested, and any other word identifies a failure.
 HOST_FACT = "host "
+#: a fact of ``cluster-path``: the hosts whose gateway accepted the pod's connection, but from which no node answered
+UNANSWERED_FACT = "unanswered"
 #: facts of `lb-address`: whether the gateway is behind the user's router, and its expected Service type if that is not
 #: LoadBalancer
 FORWARDED_FACT = "forwarded"

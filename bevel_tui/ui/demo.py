@@ -41,6 +41,8 @@ class DemoSandbox(Protocol):
 
     def follow_client(self) -> AsyncIterator[ClientReport]: ...
 
+    async def test_links(self) -> None: ...
+
     async def set_partition(self, *, is_cut: bool) -> None: ...
 
     async def stop_ledger(self) -> None: ...
@@ -95,6 +97,7 @@ class DemoApp(BevelApp):
         if not self._has_started and any(session.deployed for session in self.sessions):
             self._has_started = True
             self.run_worker(self._follow_client(), group="client")
+            self.run_worker(self._sandbox.test_links(), group="links")
             self._show_dashboard()
         self._progress.has_stopped_node |= self._is_node_stopped()
         is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not self._is_node_stopped()
@@ -174,6 +177,7 @@ class DemoApp(BevelApp):
     async def _make_move(self) -> None:
         match move := self._choose_guide().move:
             case "cut" | "reconnect":
+                self.workers.cancel_group(self, "links")
                 await self._sandbox.set_partition(is_cut=move == "cut")
                 self._progress.firewall = "cut" if move == "cut" else "removed"
                 self._follow_fault(has_changed_links=True)

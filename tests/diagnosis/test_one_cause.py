@@ -164,13 +164,13 @@ def test_both_directions_of_a_firewall_are_one_cause_with_all_rules():
     (finding,) = diagnose_blocked_links(*((*pair, "no response") for pair in pairs))
     assert finding.remedy.splitlines() == [
         "Allow:",
+        "TCP 80 from east to north",
         "TCP 80 from north to east",
         "TCP 80 from north to west",
-        "TCP 80 from east to north",
         "TCP 80 from west to north",
     ]
-    assert finding.cause.endswith(
-        "pods in north cannot reach east or west, and pods in east and west cannot reach north: no response."
+    assert finding.cause == (
+        "Pods in north cannot reach east or west, and pods in east and west cannot reach north: no response."
     )
 
 

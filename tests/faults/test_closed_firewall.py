@@ -11,6 +11,7 @@ from bevel_tui.operations.deploy.probe.needed_paths import list_needed_endpoints
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, inventory_ref
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.errors import ExitCode
+from bevel_tui.records.link_tests import LINK_TEST
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
@@ -38,7 +39,7 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
             await set_pod_faults(user, "east", paths="*:443 refused")
             runs = [await user.deploy()]
             failed_inventory = await read_inventory(user)
-            assert set(failed_inventory.annotations) == {FAILED_CHECKS}
+            assert set(failed_inventory.annotations) == {FAILED_CHECKS, f"{LINK_TEST}east"}
 
             # The failure is stored in the cluster, so a run without the local journals repeats the check too.
             monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "another-machine"))
@@ -48,7 +49,7 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
             await set_pod_faults(user, "east", paths="")
             runs.append(await user.deploy())
             inventory = await read_inventory(user)
-            assert (inventory.data, inventory.annotations) == (failed_inventory.data, {})
+            assert (inventory.data, set(inventory.annotations)) == (failed_inventory.data, {f"{LINK_TEST}east"})
             return [*runs, await user.deploy("", on_question=lambda: questions.append("asked"))]
 
     runs = run_in_virtual_time(deploy_four_times())

@@ -19,6 +19,7 @@ from bevel_tui.plan.observed.placement import Standing
 from bevel_tui.records.commands import DEPLOY, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, PART_OF, RESTORED, RESTORED_FROM
+from bevel_tui.records.link_tests import LINK_TEST
 from bevel_tui.records.network_record import CREATED
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.remedy import advise
@@ -26,7 +27,14 @@ from bevel_tui.text.shell import quoted
 
 _FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
 #: prefixes of annotations to omit, because kubectl, Helm or bevel-tui will set them again
-_OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "bevel-tui.dev/owed", RESTORED, RESTORED_FROM)
+_OMITTED_ANNOTATIONS = (
+    "kubectl.kubernetes.io/",
+    "meta.helm.sh/",
+    "bevel-tui.dev/owed",
+    RESTORED,
+    RESTORED_FROM,
+    LINK_TEST,
+)
 
 
 def select_backup(org: Organization, proposal: Proposal, retired_contexts: Collection[str] = ()) -> Backup:

@@ -58,6 +58,13 @@ class DemoNetwork:
         """Return a new watch of the network."""
         return api.watch([self.network], kubeconfig=self.kubeconfig, probe=_PROBE_INTERVAL)
 
+    async def test_links(self) -> None:
+        """Test and store the links, which the demo's deployment leaves unproven because it has no final checks."""
+        async for _ in api.check(
+            self.network, RunOptions(kubeconfig=self.kubeconfig, vantage="clusters", journal=False)
+        ):
+            pass
+
     async def set_partition(self, *, is_cut: bool) -> None:
         """Cut off `isolated_cluster`, or reconnect it."""
         await practice.set_partition(self.kubeconfig, is_cut=is_cut, isolated=self.isolated_cluster.context)

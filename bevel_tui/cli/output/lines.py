@@ -412,6 +412,7 @@ class LineRenderer(Renderer):
                     event.time, result.cluster, self._format_state("warning"), f"check {result.id}: {about(result)}"
                 )
         elif result.status == "failed":
+            self._printed_warnings.discard(self._name_retry(result))  # another target's success must not clear it
             self._print_line(
                 event.time, result.cluster, self._format_state("failed"), f"check {result.id}: {about(result)}"
             )

@@ -19,6 +19,7 @@ from bevel_tui.views.board.model import Board
 from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.checks import choose_ledger_state, phrase_ledger
 from bevel_tui.views.findings.unreported_drift import describe_harmless_changes
+from bevel_tui.views.situation.link_marks import describe_link_age
 from bevel_tui.views.situation.model import Situation
 
 #: how many harmless changes get a line without `-o wide`
@@ -75,6 +76,8 @@ def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: 
     for change in describe_harmless_changes(snapshot, situation.explanation.diagnosis, None if wide else _MAX_CHANGES):
         yield StatusNote("info", f"Changed manually: {change}")
     yield from _list_unknown_drift(snapshot)
+    if age := describe_link_age(snapshot, network):
+        yield StatusNote("info", f"The links were tested {age}.")
     doubts = explain_unknown_cells(board, snapshot)
     for reason, subjects in doubts.items():
         yield StatusNote("unknown", f"{join_names(dict.fromkeys(subjects), most=3)}: {reason}")

@@ -201,7 +201,7 @@ class LedgerCauses:
     def find_hanging_link(self, finding: FindingDraft) -> FindingDraft | None:
         """Return the finding about what leaves a node waiting: links that drop large packets, or a hung chaincode."""
         trace = finding.trace
-        if trace is not None and (trace.origin, finding.cluster) in self.health.hanging_links:
+        if trace is not None and (trace.origin, trace.cluster) in self.health.hanging_links:
             return self.find_outage(PARTITION)
         peers = {one.state.node.namespace for one in self.list_described_links(finding) if one.link == "blocks"}
         servers = {one.state.pod for one in self.health.broken_links if one.holds_up_peer}

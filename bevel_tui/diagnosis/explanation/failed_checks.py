@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.health.evaluate import WORKS
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code, locate_check_subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.link_faults import is_blocked_link
 from bevel_tui.records.snapshot import Snapshot
 
 
@@ -42,11 +43,28 @@ def _find_cause(check: CheckResult, snapshot: Snapshot, explanation: CauseList) 
         return next(iter(candidates), None)
     if check.id == "cluster-api":
         return explanation.find_cluster_cause(check.cluster)
+    if is_blocked_link(check):
+        direction = (check.vantage, check.cluster)
+        return next((one for one in explanation.causes if any(direction in at.links for at in one.locations)), None)
+    if check.id == "lb-address":
+        return _find_gateway_cause(check, explanation)
     code = choose_finding_code(check)
     if code is None:
         return None
     subject = locate_check_subject(snapshot, check, code)
     for finding in findings:
         if finding.code == code and (finding.cluster, finding.kind, finding.namespace or "", finding.name) == subject:
+            return explanation.find_cause(finding)
+    return None
+
+
+def _find_gateway_cause(check: CheckResult, explanation: CauseList) -> ExplainedCause | None:
+    """Return the cause of a gateway without an address, which the rules for Services and releases report."""
+    for finding in explanation.diagnosis.findings:
+        if (finding.cluster, finding.kind, f"{finding.namespace}/{finding.name}") == (
+            check.cluster,
+            "Service",
+            check.target,
+        ):
             return explanation.find_cause(finding)
     return None

@@ -14,9 +14,9 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.relations.network_presence import list_observed_steps
+from bevel_tui.diagnosis.rules.blocked_links import list_blocked_directions
 from bevel_tui.diagnosis.rules.cluster_resolvers import RESOLVER
 from bevel_tui.diagnosis.rules.outages import PARTITION
-from bevel_tui.diagnosis.rules.recorded_links import list_recorded_directions
 from bevel_tui.records.findings import LINK_FINDING, Diagnosis, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -32,7 +32,7 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
         return CauseLocation(root, "gateway", root.cluster)
     links = _list_links(health) if root.code == PARTITION else _list_suspected_links(health, root)
     if root.code == LINK_FINDING:
-        links = list_recorded_directions(snapshot, network, root)
+        links = list_blocked_directions(snapshot, network, root)
     states = [] if links else _list_own_nodes(snapshot, diagnosis, health, root)
     nodes = tuple(state.node for state in states)
     organization = _find_organization(network, root, states)

@@ -18,7 +18,7 @@ _MODULES = (
     "services_and_gateways", "certificate_rules", "manual_changes", "helm", "flux", "vault", "cluster_rules",
     "ip_family", "monitoring", "api_access", "outages", "isolated_nodes", "reachability", "exposure", "shortages",
     "validator_mesh", "clock_skew", "cluster_resolvers", "gateway_connections", "ledger_settings",
-    "chain_faults", "client_refusals", "pending_changes", "recorded_links", "stored_damage", "removed_contracts",
+    "chain_faults", "client_refusals", "pending_changes", "blocked_links", "stored_damage", "removed_contracts",
     "unapproved_contracts",
 )  # fmt: skip
 _MODULE_NAMES = [import_module(f"{__package__}.{name}").__name__ for name in _MODULES]

@@ -32,6 +32,7 @@ from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CHECK, ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, Facts, FindingDraft
+from bevel_tui.records.link_faults import is_blocked_link
 from bevel_tui.records.remedy import Basis, Remedy, advise, make_remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 from bevel_tui.records.trace import LOST, UNCONNECTED
@@ -386,14 +387,12 @@ def choose_finding_code(result: CheckResult) -> str | None:
     is_reported_elsewhere = (
         result.id in _CHECKS_WITH_OWN_RULES or code in _ERRORS_WITH_OWN_RULES or result.category == "exposure"
     )
-    if is_reported_elsewhere or result.status not in {"failed", "warning"}:
+    if is_reported_elsewhere or is_blocked_link(result) or result.status not in {"failed", "warning"}:
         return None
     if (result.category, result.status) == ("objects", "failed") and code != "route-missing":
         return _ROUTE_CODES.get(code, "GW-ROUTE")
     if code in _DNS_CODES:
         return _DNS_CODES[code]
-    if result.id == "cluster-path" and result.trace is not None and result.trace.outcome in ("answer", "route"):
-        return "NET-ANSWER"
     if result.status == "warning":
         return "DNS-STALE" if result.id == "dns-resolves" else None
     return _LEDGER_CODES.get(code) or _CODE_BY_CHECK.get(result.id) or _CODE_BY_CATEGORY.get(result.category)

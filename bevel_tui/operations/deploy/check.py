@@ -1,6 +1,6 @@
 """Run a plan's reachability checks without deploying it. Any pods started for the checks are deleted afterwards.
 
-If one cluster cannot be read, the others are still checked.
+If one cluster cannot be read, the others are still checked. Only the results of the link tests stay in the clusters.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from functools import partial
 from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import apply_rule
+from bevel_tui.clusters.state.link_test_store import store_link_tests
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.check_images import check_images
@@ -132,7 +133,9 @@ class _RequestedRound(CheckRound):
         run = self._run
         results = [*self.results.list_all(), *filter(None, [summary])]
         revise = partial(self._emit, step) if self.reports_local else lambda result: None
-        self.report(step, await check_ledger_health(run.proposal, run.clusters, results, revise, run.options.retry))
+        line = await check_ledger_health(run.proposal, run.clusters, results, revise, run.options.retry)
+        self.report(step, line)
+        await store_link_tests(run.plan, run.clusters, results, was_ledger_impaired=line.status == "failed")
 
 
 async def _check_from_outside(run: Run, reach: Reachability, near: ConnectedCluster, step: CheckStep) -> Result:

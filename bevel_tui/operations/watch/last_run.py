@@ -9,10 +9,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from pydantic import ValidationError
-
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import LINK_FINDING
 from bevel_tui.records.objects import JsonView
 from bevel_tui.system import locations
 from bevel_tui.text.bounded_parsers import load_json
@@ -23,19 +20,13 @@ LAST_RUN = "last-run"
 #: how many journals to search, newest first
 _MAX_JOURNALS = 30
 _FAILED = frozenset({"failed", "timed-out", "unusable", "unreachable"})
-_TYPES = (
-    '"type":"run-started"',
-    '"type":"step-finished"',
-    '"type":"links-tested"',
-    f'"code":"{LINK_FINDING}"',
-    '"type":"run-finished"',
-)
+_TYPES = ('"type":"run-started"', '"type":"step-finished"', '"type":"run-finished"')
 
 
 def read_last_run(network: str, clusters: dict[str, str]) -> list[CheckResult]:
-    """Return the failure of a network's last deployment on this machine, and the links that it last found blocked.
+    """Return the failure of a network's last deployment on this machine, if it has failed.
 
-    That deployment may still be running. `clusters` maps the network's cluster names to their names in the snapshot.
+    `clusters` maps the network's cluster names to their names in the snapshot.
     """
     for path in locations.list_journals()[:_MAX_JOURNALS]:
         unread_events = _parse_events(path)
@@ -45,43 +36,14 @@ def read_last_run(network: str, clusters: dict[str, str]) -> list[CheckResult]:
             continue
         events = [started, *unread_events]
         outcome = events[-1].get("outcome") if events[-1].get("type") == "run-finished" else None
-        if started.get("command") != "deploy" or outcome == "ok":
+        if started.get("command") != "deploy" or outcome not in _FAILED:
             return []
-        failure = _build_result(network, clusters, events) if outcome in _FAILED else None
-        links = [] if outcome == "unreachable" else _list_blocked_links(network, clusters, events)
-        return [*filter(None, [failure]), *links]
+        return list(filter(None, [_build_result(network, clusters, events)]))
     return []
 
 
-def _list_blocked_links(network: str, clusters: dict[str, str], events: list[JsonView]) -> list[CheckResult]:
-    """Return the links from pods whose latest test failed. Those that have held up no step are warnings.
-
-    The diagnosis can test from this machine by itself.
-    """
-    latest = {result.text("target"): result for event in events for result in event.parts("results")}
-    findings = (event.part("finding") for event in events)
-    held = {
-        one.text("cluster") for one in findings if (one.get("code"), one.get("severity")) == (LINK_FINDING, "error")
-    }
-    links = []
-    for stored in latest.values():
-        if stored.get("status") != "failed" or stored.get("vantage") == "here":
-            continue
-        with suppress(ValidationError):
-            link = CheckResult.model_validate(stored.json)
-            changes = {
-                "cluster": clusters.get(link.cluster, link.cluster),
-                "vantage": clusters.get(link.vantage, link.vantage),
-                "status": "failed" if link.vantage in held else "warning",
-                "facts": {**link.facts, "network": network},
-            }
-            links.append(link.model_copy(update=changes))
-    return links
-
-
 def _parse_events(path: Path) -> Iterator[JsonView]:
-    """Yield the journal events for the start and end of a run, the end of each step and the link tests,
-    skipping unreadable lines."""
+    """Yield the journal events for the start and end of a run and the end of each step, skipping unreadable lines."""
     try:
         for line in read_lines(path):
             compact_line = line.replace('": "', '":"')

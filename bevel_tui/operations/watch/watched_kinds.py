@@ -27,6 +27,7 @@ from bevel_tui.records.labels import (
     RESTORED,
     RESTORED_FROM,
 )
+from bevel_tui.records.link_tests import LINK_TEST
 from bevel_tui.records.objects import (
     RELEASE_ANNOTATION,
     JsonView,
@@ -183,7 +184,7 @@ def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
     """
     if key == RELEASE_ANNOTATION:
         return FLUX_NAME in obj.labels
-    if key.startswith(BACKED_UP):
+    if key.startswith((BACKED_UP, LINK_TEST)):
         return True
     is_routing = key.startswith(("external-dns.", "kubernetes.io/ingress.class")) or "health-probe" in key
     return key in _ANNOTATIONS or (is_routing and obj.kind in {"Service", "Ingress", "Host", "Mapping"})

@@ -32,6 +32,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
+from bevel_tui.records.link_tests import LINK_TEST, parse_link_test
 from bevel_tui.records.network_record import FIRST_DEPLOYMENT, UNFINISHED, founding_name
 from bevel_tui.records.objects import KubeObject, Object, parse_time
 from bevel_tui.records.remedy import advise
@@ -117,6 +118,8 @@ class StoredHistory:
     failed_checks: str | None = None
     #: the result of `read_backup_records`
     backups: Mapping[str, float] = field(default_factory=dict, compare=False)
+    #: whether the last test of one of the cluster's links has failed
+    has_blocked_link: bool = field(default=False, compare=False)
 
     @property
     def is_cleaned_up(self) -> bool:
@@ -327,7 +330,13 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
         former_name,
         failed_checks,
         read_backup_records(applied),
+        _has_blocked_link(applied),
     )
+
+
+def _has_blocked_link(inventory: KubeObject) -> bool:
+    tests = (parse_link_test(text) for key, text in inventory.annotations.items() if key.startswith(LINK_TEST))
+    return any(test is not None and test.result.status == "failed" for test in tests)
 
 
 @functools.lru_cache(maxsize=16)

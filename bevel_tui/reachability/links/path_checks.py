@@ -14,13 +14,13 @@ from bevel_tui.reachability.probe_pod.script import LinkProbe, ProbeLog
 from bevel_tui.reachability.trace.elimination import HERE
 from bevel_tui.reachability.trace.explain import explain_trace
 from bevel_tui.reachability.trace.hops import evaluate_hop
-from bevel_tui.records.checks import HOST_FACT, CheckResult
+from bevel_tui.records.checks import FAULT_FACT, HOST_FACT, PATH_CHECK, UNANSWERED_FACT, CheckResult
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.remedy import make_remedy
 from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathTrace
 from bevel_tui.text.name_syntax import is_ip
 
-PATH = "cluster-path"
+PATH = PATH_CHECK
 POD = "cluster-pod"
 #: the outcomes that have another word in a `HOST_FACT`
 _HOST_WORDS = {"silent": "timeout", "certificate": "other"}
@@ -42,7 +42,11 @@ def evaluate_paths(
     reports = [*others, report]
     for gateway in gateways:
         if report.probe_log is None or not gateway.probes:
-            yield _make_result(PATH, report, gateway.target.cluster, f"not checked: {report.skipped or gateway.reason}")
+            result = _make_result(
+                PATH, report, gateway.target.cluster, f"not checked: {report.skipped or gateway.reason}"
+            )
+            # A summary counts the hostnames in these facts, so it must know about the untested ones.
+            yield result.model_copy(update={"facts": _list_untested_hosts(gateway)}) if report.probe_log else result
         else:
             yield _describe_path(report, gateway, reports)
 
@@ -63,6 +67,10 @@ def _make_result(check: str, report: PodReport, cluster: str, summary: str) -> C
         summary=summary,
         vantage=report.cluster,
     )
+
+
+def _list_untested_hosts(gateway: PathTarget) -> dict[str, str]:
+    return {HOST_FACT + host: "- - -" for host in gateway.hosts}
 
 
 def _describe_pod(report: PodReport) -> CheckResult:
@@ -91,9 +99,11 @@ def _describe_path(report: PodReport, gateway: PathTarget, reports: Sequence[Pod
         if one.probe_log and one.probe_log.names.get(link.host) == gateway.local.names.get(link.host)
     ]
     result = make_link_result(link, report, working)
-    facts = {**result.facts, **{HOST_FACT + host: "- - -" for host in gateway.hosts}}
+    facts = {**result.facts, **_list_untested_hosts(gateway)}
     for probe in gateway.probes:
         facts[HOST_FACT + probe.host] = _describe_host(probe, log, link)
+    if unanswered := [probe.host for probe in gateway.probes if _is_unanswered(probe, log)]:
+        facts[UNANSWERED_FACT] = " ".join(unanswered)
     remarks = tuple(_list_other_addresses(log, gateway))
     result = result.model_copy(update={"id": PATH, "facts": facts, "evidence": (*result.evidence, *remarks)})
     if link.state == "blocked":
@@ -111,7 +121,8 @@ def _describe_blocked_path(result: CheckResult, link: Link, local: ProbeLog) -> 
         remedy = f"First fix the problems that prevent this machine from reaching {link.target.cluster}."
         return result.model_copy(update={"code": "path-everywhere", "trace": None}).with_advice(remedy)
     code = _OWN_GATEWAY_CODES.get(link.fault, "path-inside")
-    return result.model_copy(update={"code": code, "trace": _complete_trace(result.trace, local)})
+    facts = {**result.facts, FAULT_FACT: str(link.fault)}
+    return result.model_copy(update={"code": code, "facts": facts, "trace": _complete_trace(result.trace, local)})
 
 
 def _complete_trace(trace: PathTrace, local: ProbeLog) -> PathTrace:
@@ -132,6 +143,10 @@ def _list_other_addresses(log: ProbeLog, gateway: PathTarget) -> Iterator[str]:
         outside = gateway.local.names[probe.host]
         if not is_ip(probe.host) and not normalize_addresses(inside) <= normalize_addresses(outside):
             yield f"{probe.host} resolves to {' '.join(inside)} in the cluster, but to {' '.join(outside)} on this machine"
+
+
+def _is_unanswered(probe: LinkProbe, log: ProbeLog) -> bool:
+    return any("closed" in log.list_outcomes(probe.host, port) for _, port in probe.ports)
 
 
 def _describe_host(probe: LinkProbe, log: ProbeLog, link: Link) -> str:

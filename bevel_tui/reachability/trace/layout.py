@@ -26,6 +26,15 @@ class PathObjects:
     policies: PolicySet = field(default_factory=PolicySet)
 
 
+def list_machine_addresses(machines: Iterable[KubeObject]) -> tuple[str, ...]:
+    """Return the address of each Kubernetes node, preferring the external one."""
+    addresses = []
+    for machine in machines:
+        by_type = {entry.text("type"): entry.text("address") for entry in machine.status.parts("addresses")}
+        addresses.append(by_type.get("ExternalIP") or by_type.get("InternalIP", ""))
+    return tuple(filter(None, addresses))
+
+
 class PathLayout:
     """The Services, pods and ports behind a public `port`. Objects that are unknown are empty, and such ports are 0.
 

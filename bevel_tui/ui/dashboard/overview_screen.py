@@ -58,6 +58,7 @@ from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes, draw_open_work
 from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.deployment.open_items import draw_open_line
+from bevel_tui.views.situation.link_marks import describe_link_age
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import OverviewPlace
@@ -222,7 +223,7 @@ class DashboardScreen(NetworkScreen):
         return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]
 
     def _draw_doubts(self, canvas: Canvas) -> list[Line]:
-        """Say in one line why the board has question marks. Each cell's description has its own reason."""
+        """Say in one line why the board has question marks, or else how old its link test is."""
         board = self.cursor.boards.get(self.cursor.network)
         if board is None or self.source.snapshot is None or not board.rows:
             return []
@@ -230,11 +231,16 @@ class DashboardScreen(NetworkScreen):
         columns = tuple(column for column in board.columns if column.title != LINKS)
         if reasons := explain_unknown_cells(replace(board, columns=columns), own):
             return [canvas.fit((f"? Unknown: {'; '.join(reasons)}", "dim"))]
+        age = describe_link_age(own, own.networks[0])
         if all(row.cells.get(LINKS, BLANK).state != "unknown" for row in board.rows):
-            return []
+            text = f"The links were tested {age}." if age else ""
+        elif age:
+            text = f"? The test {age} has left some links unproven."
+        else:
+            text = "? The links have not been tested from inside the clusters."
         test_key = self.get_key_label("test_paths")
         hint = ((f"  {test_key}", "cyan"), (" Test links", "dim")) if test_key else ()
-        return [canvas.fit(("? The links have not been tested from inside the clusters.", "dim"), *hint)]
+        return [canvas.fit((text, "dim"), *hint)] if text else []
 
     def _draw_causes_without_cell(self, canvas: Canvas) -> list[ClickableLine]:
         shown = self.cursor.selected

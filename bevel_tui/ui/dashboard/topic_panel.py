@@ -8,6 +8,7 @@ from functools import partial
 from textual.app import ComposeResult
 from textual.containers import Horizontal
 
+from bevel_tui.diagnosis.health.link_tests import add_stored_tests, find_test_age
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap
@@ -138,7 +139,7 @@ class TopicPanel(Horizontal):
         if topic.column == DNS:
             facts = {"Domain": network.domains.get(topic.cluster) or "", "Gateway": ", ".join(addresses)}
             return place_lines.draw_facts(facts, canvas) + place_lines.draw_records(snapshot, topic.cluster, canvas)
-        grid = place_lines.build_grid(snapshot, [explanation])
+        grid = place_lines.build_grid(add_stored_tests(snapshot), [explanation])
         if topic.column == LINKS:
             return place_lines.draw_links(grid, canvas)
         routes = place_lines.draw_routes(network, topic.cluster, grid, canvas)
@@ -154,8 +155,16 @@ class TopicPanel(Horizontal):
 
 def describe_check_ages(source: SnapshotSource) -> str:
     """Say how long ago the checks ran, and the probe pods if their results are still shown."""
-    ages = {"checked": source.age_of_checks, "links tested": source.link_tests.age} if source.has_nodes else {}
+    ages = {"checked": source.age_of_checks, "links tested": _find_link_age(source)} if source.has_nodes else {}
     return ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
+
+
+def _find_link_age(source: SnapshotSource) -> float | None:
+    snapshot = source.snapshot
+    if source.link_tests.age is not None or snapshot is None:
+        return source.link_tests.age
+    ages = (find_test_age(snapshot, network) for network in snapshot.networks)
+    return max((age for age in ages if age is not None), default=None)
 
 
 def _format_age(seconds: float) -> str:

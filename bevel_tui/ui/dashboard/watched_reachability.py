@@ -9,6 +9,7 @@ from textual import on
 from textual.binding import Binding, BindingType
 
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
+from bevel_tui.diagnosis.health.link_tests import add_stored_tests
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line
@@ -65,7 +66,8 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
         self._verdicts = {name: build_board(snapshot, one).verdict for name, one in self.source.situations.items()}
-        self.show_grid(build_grid(snapshot, [one.explanation for one in self.source.situations.values()]))
+        explanations = [one.explanation for one in self.source.situations.values()]
+        self.show_grid(build_grid(add_stored_tests(snapshot), explanations))
 
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
         """Keep the dashboard's verdicts above the summary, because the ledger's last check may be older than it."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import LINK_FINDING, Finding
-from bevel_tui.records.link_faults import describe_fault, group_by_fault, locate_fault, merge_remedies
+from bevel_tui.records.link_faults import describe_fault, group_by_fault, is_blocked_link, locate_fault, merge_remedies
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.board.model import CLUSTER, DNS, GATEWAY, LINKS
 from bevel_tui.views.deployment.run_problems import list_failed_checks, list_problems_of_steps, list_run_problems
@@ -47,7 +47,7 @@ def list_run_causes(view: RunView) -> list[RunCause]:
     failed += (attempt.result for attempt in view.list_failing_links())
     explained = [(_find_problem(check, of_checks), check) for check in failed]
     for problem in of_checks[:_MAX_CHECK_CAUSES]:
-        placed.append((problem, {_locate_check(view, check) for own, check in explained if own is problem}))
+        placed.append((problem, _locate_checks(view, [check for own, check in explained if own is problem])))
     numbers = iter(range(1, len(placed) + 1))
     return [RunCause(next(numbers) if places else 0, problem, frozenset(places)) for problem, places in placed]
 
@@ -84,11 +84,21 @@ def _locate_problem(view: RunView, step: StepView, problem: Problem) -> Iterator
 
 
 def _find_problem(check: CheckResult, problems: Sequence[Problem]) -> Problem | None:
+    if is_blocked_link(check):
+        links = [problem for problem in problems if problem.code == LINK_FINDING]
+        rules = set((check.remedy or "").splitlines())
+        return max(links, key=lambda problem: len(rules.intersection(problem.remedy.splitlines())), default=None)
     candidates = [problem for problem in problems if problem.code == (check.code or "")]
     if len(candidates) > 1:
         cause = from_check(check).cause
         candidates.sort(key=lambda problem: problem.cause != cause)
     return next(iter(candidates), None)
+
+
+def _locate_checks(view: RunView, checks: Sequence[CheckResult]) -> set[RunPlace]:
+    if checks and all(map(is_blocked_link, checks)):
+        return {(cluster, LINKS) for cluster in locate_fault({(check.vantage, check.cluster) for check in checks})}
+    return {_locate_check(view, check) for check in checks}
 
 
 def _locate_check(view: RunView, check: CheckResult) -> RunPlace:

@@ -15,7 +15,7 @@ from typing import get_args
 from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.protocols.streams import FailureKind
-from bevel_tui.records.checks import HOST_FACT, LINK_CHECK, CheckResult, split_target
+from bevel_tui.records.checks import HOST_FACT, LINK_CHECK, UNANSWERED_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.views.checks import CELL, about, place, rank_clusters
 
@@ -328,6 +328,9 @@ def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRo
         answer = "name resolves"
     row = HostRow(path.cluster, host, "ok", answer, tuple(stages), checks=(path,))
     if "failed" not in stages:
+        is_unanswered = host in path.facts.get(UNANSWERED_FACT, "").split()
+        if is_unanswered:
+            return replace(row, state="skipped", answer=GATEWAY_ONLY)
         return row if any(stages[1:]) else replace(row, state="skipped")
     first = stages.index("failed")
     answer = _SHORT_ANSWERS.get(f"{STAGES[first].lower()}-{words[first]}", words[first])

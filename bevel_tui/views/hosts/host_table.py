@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
 from bevel_tui.records.checks import LINK_CHECK, CheckResult, split_target
+from bevel_tui.records.link_faults import group_by_fault, is_blocked_link, make_fault_finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
@@ -318,9 +319,13 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     if any(check.status == "failed" and check.trace for check in checks):
         # these would only repeat the trace
         checks = [one for one in checks if one.trace or (one.id != "ledger-works" and one.code != "path-everywhere")]
+    links = sorted((one for one in checks if is_blocked_link(one) and not get_cause(one)), key=lambda one: one.target)
+    faults = {link.target: fault for fault in group_by_fault(links) for link in fault}
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
     for check in sorted(checks, key=_rank_problem):
-        if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
+        if check in links:
+            groups[check.status, faults[check.target][0].target, None] = faults[check.target]
+        elif is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
             diagnosed = get_cause(check)
             cause = diagnosed.finding.id if diagnosed else check.code or check.id
             groups.setdefault((check.status, cause, check.remedy), []).append(check)
@@ -340,6 +345,9 @@ def _rank_problem(check: CheckResult) -> tuple[bool, bool, bool, tuple[int, int]
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
     problem = from_check(first)
+    if is_blocked_link(first) and not get_cause(first):
+        fault = make_fault_finding([first, *others])
+        return replace(problem, cause=fault.cause, remedy=fault.remedy, code=fault.code)
     if first.id == "ledger-works" and not get_cause(first):  # its summary is worded to follow this label
         return replace(problem, cause=f"Ledger: {problem.cause}")
     if others and all(check.summary == first.summary and check.category == "objects" for check in others):

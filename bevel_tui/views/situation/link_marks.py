@@ -6,8 +6,9 @@ from collections.abc import Sequence
 
 from bevel_tui.diagnosis.explanation.model import MarkedCause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
+from bevel_tui.diagnosis.health.link_tests import describe_test_age, find_test_age, list_stored_tests
 from bevel_tui.diagnosis.health.model import Direction, Health
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.situation.model import AFFECTED, CONNECTED, MarkedNode
@@ -28,7 +29,8 @@ def mark_links(
     Only a test from a pod earns a tick, because the nodes' open connections survive when a gateway or DNS name breaks.
     """
     links = {link: CONNECTED for link, state in evaluate_cluster_links(snapshot).items() if state == "ok"}
-    links |= find_links(snapshot.checks)
+    stored = (test for network in snapshot.networks for test in list_stored_tests(snapshot, network))
+    links |= find_links([*(test for test in stored if test.status == "ok"), *snapshot.checks])
     links |= dict.fromkeys(health.cuts, "failed")
     faulty = {location.cluster for location, mark in causes if mark == CAUSE}
     unreachable = {broken.state.cluster for broken in health.broken_links if broken.is_at_ingress}
@@ -42,3 +44,9 @@ def mark_links(
     for location, mark in reversed(causes):
         links |= dict.fromkeys(sorted(location.links), mark)
     return links
+
+
+def describe_link_age(snapshot: Snapshot, network: NetworkFacts) -> str:
+    """Return when the stored test ran that the marks are based on, such as ``5 min ago``, or "" if there is none."""
+    age = find_test_age(snapshot, network)
+    return "" if age is None else describe_test_age(age)

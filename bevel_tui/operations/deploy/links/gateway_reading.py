@@ -60,14 +60,6 @@ class GatewayReading:
         """Whether the nodes need TLS to be passed through on the gateway's HTTPS port."""
         return any((one.protocol, one.port) == ("tls", HTTPS_PORT) for one in self.target.endpoints)
 
-    def list_machine_addresses(self) -> tuple[str, ...]:
-        """Return the address of each of the cluster's Kubernetes nodes, preferring the external one."""
-        addresses = []
-        for machine in self.objects.machines:
-            by_type = {entry.text("type"): entry.text("address") for entry in machine.status.parts("addresses")}
-            addresses.append(by_type.get("ExternalIP") or by_type.get("InternalIP", ""))
-        return tuple(filter(None, addresses))
-
     async def read_certificates(self, name: str) -> set[str] | None:
         """Return what the gateway's pods serve for a name, or None unless all could be read. Each has its own default."""
         layout = self._lay_out(replace(self.target.endpoints[0], port=HTTPS_PORT))

@@ -1,6 +1,7 @@
 """Test one cluster's links with a single probe pod, and judge them together with what the others have found.
 
-Deployments, stalled steps and `bevel-tui check` all use this class, so they name the same link.
+Deployments, stalled steps and `bevel-tui check` all use this class, so they name the same link. Each test from a pod is
+stored in its cluster, so that `status` knows it while a deployment is still waiting.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.state.link_test_store import store_link_tests
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.links.gateway_reading import HTTPS_PORT, GatewayReading, read_gateway
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
@@ -113,8 +115,10 @@ class LinkTester:
         report = await self._pods.get(key, partial(self._run_pod, cluster, namespace, gateways, names))
         if any(_has_failed(report, gateway.target) for gateway in gateways):  # only witnesses can locate a failure
             await gather_all([self.test_from_here(endpoints), self._pods.wait_for_all()])
-        own = next((gateway for gateway in gateways if gateway.target.cluster == cluster), None)
-        return self._report_row(gateways, replace(report, source_addresses=own.list_machine_addresses() if own else ()))
+        row = self._report_row(gateways, report)
+        addresses = {gateway.target.cluster: gateway.target.addresses for gateway in gateways}
+        await store_link_tests(self._plan, self._clusters, row.list_results(), gateways=addresses)
+        return row
 
     async def test_from_here(self, endpoints: Sequence[Endpoint]) -> LinkRow:
         """Test the gateways of `endpoints` from this machine."""

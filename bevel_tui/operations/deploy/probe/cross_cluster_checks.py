@@ -6,7 +6,7 @@ network.
 
 In-cluster checks need a Job, so they only run if this run changed something, or if an earlier run did and its
 checks failed or were interrupted (see `interrupted_checks`). That way, a run without changes writes nothing.
-`bevel-tui check` can run them at any time.
+`bevel-tui check` can run them at any time. If it has found a link blocked, the next run tests the links too.
 
 A network's first deployment, and one that recovers it, also sends a test transaction like
 `bevel-tui check --transaction`, unless the chain belongs to others.
@@ -24,6 +24,7 @@ from functools import partial
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.state.link_test_store import store_link_tests
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import STALE_AFTER_SECONDS, check_ledger_health, list_ledger_faults
@@ -88,6 +89,8 @@ def _should_check_inside(ctx: RunContext) -> bool:
     vantage = ctx.options.vantage
     if vantage is not None:
         return vantage != "here"
+    if any(records.has_blocked_link for records in ctx.proposal.running.records.values()):
+        return True
     return bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters or ctx.checks.failed_marks)
 
 
@@ -215,6 +218,7 @@ class _FinalRound(CheckRound):
     async def report_ledger(self, step: CheckStep, summary: CheckResult | None) -> None:
         ctx = self._ctx
         if summary is None and not ctx.network.platform.joins_chain:
+            await store_link_tests(ctx.plan, ctx.clusters, self.results.list_all())
             return
         results = [*self.results.list_all(), *filter(None, [summary])]
         revise = partial(self._emit, step)
@@ -232,6 +236,7 @@ class _FinalRound(CheckRound):
             is_unchanged=not has_changed,
             early=ctx.checks.early_snapshot,
         )
+        await store_link_tests(ctx.plan, ctx.clusters, results, was_ledger_impaired=line.status == "failed")
         if line.status == "failed":
             for cause in await list_ledger_faults(ctx, results):
                 ctx.emit(FindingRaised(step=step.id, finding=cause))
