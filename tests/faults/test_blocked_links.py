@@ -13,6 +13,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from tests.faults.first_runs import NETWORKS, assert_failure_is_reported, print_run, set_pod_faults, start_clusters
@@ -368,3 +369,21 @@ def test_links_to_another_operator_are_tested_but_hold_nothing(tmp_path):
 
     paths = {one["target"]: one["code"] for one in json.loads(check.output)["results"] if one["id"] == "cluster-path"}
     assert (check.code, paths) == (ExitCode.UNREACHABLE, {"east -> east": None, "east -> west": "path-inside"})
+
+
+def test_time_limit_during_the_final_checks_leaves_one_cause(tmp_path):
+    cancel = Cancellation()
+
+    async def expire_when_retried(event):
+        if event.type == "check-retried" and event.result.code == "path-inside":
+            cancel.expire()
+
+    async def deploy():
+        async with start_clusters(tmp_path, "three-clusters", "one-way:west") as user:
+            return await user.follow_deployment(expire_when_retried, cancel=cancel, ignore_links=True)
+
+    events = run_in_virtual_time(deploy())
+    (cause,) = list_run_causes(RunView.of(events))
+    assert (events[-1].exit_code, cause.problem.code) == (ExitCode.TIMEOUT, "NET-LINK")
+    assert (cause.number, cause.places) == (1, {("west", "LINKS")})
+    assert re.findall(r"TCP 443, 15010 from west .* to (\w+)", cause.problem.remedy) == ["east", "north"]

@@ -9,11 +9,12 @@ from dataclasses import replace
 from bevel_tui.diagnosis.explanation.groups import normalize_sentence
 from bevel_tui.reachability.dns import record_formats
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import STEP_AWAITED, DnsChange, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import advise, make_remedy
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
@@ -33,7 +34,7 @@ _CREATORS = {
 #: seconds within which a sandbox creates the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
-_CONTINUE = "Fix what the step was waiting for, then run the same command again."
+_CONTINUE = advise("To look for the cause, run ", DIAGNOSE, ". The same deployment continues where this one stopped.")
 _JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
 
 
@@ -58,7 +59,7 @@ def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem
     is_explained |= step.kind == "links" and bool(step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
-        problems.append(Problem(step.reason or "The step failed.", Remedy(remedy).spell(), places=(place,)))
+        problems.append(Problem(step.reason or "The step failed.", make_remedy(remedy).spell(), places=(place,)))
     return problems
 
 

@@ -20,9 +20,13 @@ from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records import events
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding, end_sentence
+from bevel_tui.records.link_faults import group_by_fault, is_blocked_link, make_fault_finding
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.problem import Problem
 from bevel_tui.system.tasks import stop_tasks
+from bevel_tui.text.enumerations import join_names
 
 #: Seconds without progress after which a step is stalled.
 STALL_SECONDS = 30.0
@@ -66,7 +70,7 @@ class StallWatch:
         #: the latest causes of each link step, which outlast the step
         self._link_causes: dict[str, tuple[Finding, ...]] = {}
         #: the checks that are being retried, by their cluster
-        self._retries: dict[str, dict[Hashable, str]] = {}
+        self._retries: dict[str, dict[Hashable, CheckResult]] = {}
 
     # ------------------------------------------------------------ progress
 
@@ -107,7 +111,7 @@ class StallWatch:
         key = (result.id, result.target, result.vantage)
         retries.pop(key, None)
         if isinstance(event, events.CheckRetried) and result.status == "failed":
-            retries[key] = f"the check of {result.target} to pass: {result.summary}"
+            retries[key] = result
 
     def _finish_step(self, step_id: str) -> None:
         finished = self._steps.pop(step_id, None)
@@ -209,8 +213,12 @@ class StallWatch:
 
     def _describe_wait(self, step: _RunningStep) -> tuple[str, ...]:
         if step.kind == "check":
-            return tuple(self._retries.get(step.cluster, {}).values())[:3] or ("the results of the checks",)
+            waits = [f"the check of {one.target} to pass: {one.summary}" for one in self._list_retries(step)]
+            return tuple(waits[:3]) or ("the results of the checks",)
         return step.waiting_for or (("the probe pod's results",) if step.kind == "links" else ())
+
+    def _list_retries(self, step: _RunningStep) -> list[CheckResult]:
+        return list(self._retries.get(step.cluster, {}).values()) if step.kind == "check" else []
 
     # ------------------------------------------------------------ time limits
 
@@ -223,29 +231,54 @@ class StallWatch:
         if step.kind == "links" and result.parts and not step.causes:  # it was holding nothing, and found nothing
             return replace(result, outcome="ok", problem=None)
         errors = [cause for cause in (*step.causes, *step.errors.values()) if cause.severity == "error"]
-        errors = errors or self._list_link_warnings(step)
+        errors = errors or self._blame_links(step)
         awaited = [need for need in self._progress.needs.get(step_id, ()) if not self._has_succeeded(need)]
+        retries = self._list_retries(step)
         if errors:
             problem = replace(
                 problem, cause=f"{end_sentence(problem.cause)} {errors[0].cause}", remedy=errors[0].remedy
             )
+        elif wait := self._progress.waits.get(step_id):
+            problem = replace(problem, cause=f"{problem.cause} while waiting for {wait}", remedy=_advise_on_wait(wait))
         elif awaited:
             problem = replace(
                 problem, cause=f"{problem.cause} while waiting for {awaited[0]}", code=events.STEP_AWAITED
             )
         elif waiting_for := self._describe_wait(step):
             problem = replace(problem, cause=f"{problem.cause} while waiting for: {'; '.join(waiting_for)}")
+            if retries:
+                problem = replace(problem, remedy=retries[0].remedy or "")
+            elif step.kind == "check":  # the checks of all clusters wait for each other
+                problem = replace(problem, code=events.STEP_AWAITED)
         return replace(result, problem=problem)
 
-    def _list_link_warnings(self, step: _RunningStep) -> list[Finding]:
-        """Return the blocked links that explain why a link test or a check has not finished."""
+    def _blame_links(self, step: _RunningStep) -> list[Finding]:
+        """Return the blocked links that explain why a link test or a check has not finished.
+
+        All check steps wait for the same links, so each of them raises the same findings.
+        """
         if step.kind != "check":
             return list(step.causes) if step.kind == "links" else []
-        causes = [cause for causes in self._link_causes.values() for cause in causes]
-        return [cause for cause in causes if cause.trace is not None and cause.trace.cluster == step.cluster]
+        if any(not is_blocked_link(one) and one.category != "ledger" for one in self._list_retries(step)):
+            return []
+        retried = (one for retries in self._retries.values() for one in retries.values())
+        causes = [make_fault_finding(links) for links in group_by_fault(list(filter(is_blocked_link, retried)))]
+        causes = [cause for causes in self._link_causes.values() for cause in causes] or causes
+        errors = [cause.model_copy(update={"severity": "error"}) for cause in causes]
+        for error in errors:
+            self._emit(events.FindingRaised(step=step.id, finding=error))
+        return errors
 
     def _has_succeeded(self, step_id: str) -> bool:
         return self._progress.steps[step_id].kind == "links" or not self._progress.find_unfinished([step_id])
+
+
+def _advise_on_wait(wait: OperatorWait) -> str:
+    action = "to deploy, which writes a bundle for you" if wait.source == "bundle" else "to deploy the current preset"
+    return (
+        f"Ask the operator of {join_names(wait.organizations, most=3)} {action}. "
+        "Then run the same command again, which continues where this run stopped."
+    )
 
 
 def _describe_cause(cause: Finding) -> tuple[str, ...]:

@@ -9,8 +9,12 @@ import pytest
 from bevel_tui.clusters.stop_pause_retry import WorkSignal
 from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records import events
+from bevel_tui.records.checks import LINK_CHECK, CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.operator_waits import OperatorWait
+from bevel_tui.records.problem import Problem
 from bevel_tui.system.tasks import run_tasks
 from tests.virtual_clock import run_in_virtual_time
 
@@ -69,3 +73,56 @@ def test_cause_is_withdrawn_once_it_is_gone_and_progress_ends_the_stall():
         ((), False),
         ((), True),
     ]
+
+
+def expire_steps(kind, clusters, script=(), waits=None):
+    """Run one step in each cluster until the time limit, and return their problems and the findings by step."""
+    emitted = []
+    progress = Progress()
+    progress.waits = waits or {}
+
+    async def expire():
+        watch = StallWatch(emitted.append, progress, WorkSignal())
+        for event in (*(events.StepStarted(step=name, kind=kind, cluster=name) for name in clusters), *script):
+            watch.observe(event)
+        late = Result("timed-out", problem=Problem("the run reached its time limit"))
+        return [watch.explain_timeout(name, late).problem for name in clusters]
+
+    return run_in_virtual_time(expire()), [(event.step, event.finding.cause) for event in emitted]
+
+
+def test_checks_that_time_out_behind_one_firewall_have_one_cause():
+    retries = []
+    for target in ("east", "north"):
+        result = CheckResult(
+            id=LINK_CHECK,
+            cluster=target,
+            vantage="west",
+            target=f"west -> {target}",
+            status="failed",
+            code="link-blocked",
+            summary=f"pods in west cannot reach {target}",
+            remedy=f"Allow:\nwest to {target}",
+            facts={"reason": "no response"},
+        )
+        retries.append(events.CheckRetried(result=result, seconds_left=5))
+    clusters = ("east", "west", "north")
+    problems, findings = expire_steps("check", clusters, retries)
+    assert findings == [(name, "Pods in west cannot reach east or north: no response.") for name in clusters]
+    assert {problem.remedy for problem in problems} == {"Allow:\nwest to east\nwest to north"}
+
+
+def test_check_that_times_out_keeps_its_own_fix_and_the_others_only_wait():
+    result = CheckResult(id="dns-resolves", cluster="east", target="a", status="failed", summary="no", remedy="Add it.")
+    (east, west), _ = expire_steps("check", ("east", "west"), [events.CheckRetried(result=result, seconds_left=5)])
+    assert (east.remedy, west.code) == ("Add it.", events.STEP_AWAITED)
+
+
+def test_timeout_while_waiting_for_another_operator_says_whom_to_ask():
+    wait = OperatorWait(organizations=("bank",), subject="the genesis block", source="bundle")
+    (problem,), _ = expire_steps("handoff", ("east",), waits={"east": wait})
+    assert problem.cause == "the run reached its time limit while waiting for bank (the genesis block)"
+    assert problem.remedy == (
+        "Ask the operator of bank to deploy, which writes a bundle for you. "
+        "Then run the same command again, which continues where this run stopped."
+    )
