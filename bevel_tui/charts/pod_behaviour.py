@@ -32,6 +32,8 @@ class ServedPort:
     token: tuple[str, str] | None = None
     #: whether only the requests that reached the gateway over TLS need that token
     admits_plain_http: bool = False
+    #: whether the component serves plain HTTP if the Secret in `tls` does not exist
+    is_tls_optional: bool = False
 
 
 @dataclass(frozen=True, slots=True)

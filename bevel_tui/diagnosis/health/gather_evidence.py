@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.health.waiting_transactions import list_block_waits
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.clocks import find_ledger_clock
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, read_shape
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.ledger.services import list_services
 from bevel_tui.platforms.common.naming import is_server_of
@@ -65,7 +65,7 @@ def gather_evidence(
         waits=tuple(list_block_waits(snapshot, health.nodes)),
         has_halted_check=_has_halted_check(snapshot),
         silent=list_silent_nodes(snapshot, health.nodes),
-        failed_checks=frozenset(state.node for state in failing),
+        failed_checks=frozenset(state.node for state in failing if _has_client_endpoint(state)),
         testimony={
             **_vouch_for_endorsers(snapshot, health),
             **vouch_for_dialled_nodes(health.nodes),
@@ -181,6 +181,11 @@ def _describe_unreached(health: Health, unreached: frozenset[Partners]) -> dict[
         own = [pair for pair in unreached if pair[0] == sender]
         reasons[sender] = describe_dns_failures(health) or describe_failed_relays(health, own)
     return reasons
+
+
+def _has_client_endpoint(state: NodeState) -> bool:
+    """A port that only other nodes use says nothing about clients, and the nodes' own answers show whether it works."""
+    return any(endpoint.id.endswith("/rpc") for endpoint in state.endpoints)
 
 
 def _has_halted_check(snapshot: Snapshot) -> bool:

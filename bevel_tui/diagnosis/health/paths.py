@@ -78,6 +78,8 @@ class PathEvaluator:
                 link = self._find_link(state)
                 if link:
                     yield link
+            elif link := self._find_isolation(state) or self._find_lag(state):
+                yield link
 
     def _find_link(self, state: NodeState) -> BrokenLink | None:
         finders = [

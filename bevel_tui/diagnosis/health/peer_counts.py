@@ -64,11 +64,12 @@ def is_connected_to_all(report: NodeReport, reports: Sequence[NodeReport], state
 
 
 def is_discovering(states: Sequence[NodeState], channel: str) -> bool:
-    """Return whether a node lacks a leader or some of its peers, and has not had enough time to find them yet."""
+    """Return whether a node lacks a leader, some of its peers or a first block, and has not had enough time yet."""
     peers = [report.source for report in list_peer_reports(states, channel)]
     for report in list_reports(states, channel):
         lacks_peers = report.source in peers and count_seen([report]) < _count_configured(report.source, peers)
-        if not report.is_settled and (lacks_peers or report.figures.has_leader is False):
+        lacks_block = not channel and report.figures.height == 0
+        if not report.is_settled and (lacks_peers or lacks_block or report.figures.has_leader is False):
             return True
     return False
 

@@ -21,8 +21,8 @@ from bevel_tui.reachability.protocols.json_rpc import RpcConnection, parse_quant
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.snapshot import LedgerMetrics
 
-#: Finality trails the newest block by two slots of six seconds.
-_PACE = BlockPace(12.0, HALTED - LATENESS, "finalized block")
+#: A slot lasts six seconds, and finality trails the newest block by two of them.
+_PACE = BlockPace(18.0, HALTED - LATENESS, "finalized block")
 
 
 async def _ask_node(session: QuestionSession) -> LedgerMetrics:

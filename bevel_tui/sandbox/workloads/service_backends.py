@@ -85,6 +85,8 @@ def _build_component(
     data = world.startup_tls_secrets.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
     if data is None:
         data = dict(site.view.read("Secret", pod["metadata"]["namespace"], part.fill(name)).data)
+    if serves.is_tls_optional and not data:
+        return Component(site, pod, replace(serves, tls=None))
     pair = (base64.b64decode(data[field]) if field in data else None for field in (certificate, key))
     return Component(site, pod, serves, *pair)
 

@@ -54,7 +54,7 @@ class Evidence:
     - `waits`: the executable transactions in the pools.
     - `has_halted_check`: a check has waited for a new block, and no node has received one.
     - `silent`: the nodes of clusters that have stopped responding, unless they have responded by another path.
-    - `failed_checks`: the nodes without metrics whose endpoints have failed a check.
+    - `failed_checks`: the nodes without metrics that serve clients at an endpoint, and have failed a check.
     - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
     - `never_joined`: the nodes of an addition that has not finished.
     - `joining`: the channels in which an unfinished change has yet to make each orderer a consenter.

@@ -1,4 +1,4 @@
-"""Indy and Corda nodes report no peers, so their verdict also needs connections between the clusters."""
+"""The verdict on nodes without metrics. Indy and Corda report no peers, so they also need tested connections."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.platforms.common.node_inquiry import DIRECTORY
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.node_dials import NodeDial
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import NOW, take_snapshot
@@ -67,3 +68,38 @@ def test_indy_needs_a_signature_and_a_connected_quorum(evidence, answer):
 def test_corda_needs_a_notary_that_responds_and_can_be_reached(evidence, answer, blocked):
     health = judge("corda", **evidence)
     assert (health.answer, tuple(health.blocked)) == (answer, blocked)
+
+
+def observe_substrate(report):
+    """Return a snapshot in which each node has the (height, peers, block age) that `report` returns for it."""
+    network = api.load("substrate-two-clusters")
+    facts = build_network_facts(network, dump(network))
+    figures = []
+    for node in read_shape(facts.document).nodes:
+        height, peers, age = report(node)
+        place = (node.cluster, node.organization, node.release)
+        figures.append(LedgerMetrics(*place, height, peers, network=facts.name, asked=NOW, block_age=age))
+    return replace(take_snapshot(facts, None), ledgers=tuple(figures))
+
+
+@pytest.mark.parametrize(
+    ("member", "others", "answer", "blocked"),
+    [
+        ((90, 5, 15), (90, 5, 15), "yes", ()),
+        ((40, 0, 315), (90, 4, 15), "yes", ("oem",)),
+        ((90, 5, 100), (90, 5, 100), "no", ("oem", "tierone")),
+        ((0, 5, NOW), (0, 5, NOW), "no", ("oem", "tierone")),
+    ],
+)
+def test_substrate_needs_a_recent_finalized_block(member, others, answer, blocked):
+    snapshot = observe_substrate(lambda node: member if (node.organization, node.role) == ("oem", "member") else others)
+    health = evaluate_health(snapshot, snapshot.networks[0])
+    assert (health.answer, tuple(health.blocked)) == (answer, blocked)
+
+
+def test_peer_ports_that_shut_out_this_machine_leave_no_doubt_about_the_ledger():
+    snapshot = observe_substrate(lambda node: (90, 5, 15))
+    refusal = {"id": "tcp-connect", "status": "failed", "code": "tcp-refused", "summary": ""}
+    endpoints = snapshot.networks[0].endpoints
+    checks = tuple(CheckResult(cluster=one.cluster, target=f"192.0.2.1:{one.port}", **refusal) for one in endpoints)
+    assert evaluate_health(replace(snapshot, checks=checks), snapshot.networks[0]).answer == "yes"
