@@ -26,7 +26,8 @@ THREE_COMPANIES = ("fabric", ("maker", "east", 3, 1), ("carrier", "west", 0, 1),
 CONNECTED = fabric_pages(per_cluster(2, 2, 2), per_cluster(3))
 DENIAL = (
     "2027-01-15 07:59:{second} UTC 0a31 WARN [endorser] Validate -> access denied: identity is not valid channel=allchannel "
-    'error="The certificate has been revoked" identity="(mspid=carrierMSP subject=CN=app@carrier-net,OU=client '
+    f'error="The certificate has been revoked" errorVerbose="{"runtime.goexit " * 120}" '
+    'identity="(mspid=carrierMSP subject=CN=app@carrier-net,OU=client '
     'issuer=CN=carrier-net serialnumber=4711)"'
 )
 
