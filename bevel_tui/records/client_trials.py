@@ -67,7 +67,8 @@ class ClientTrial:
       is empty if there are too many.
     - `peers`: the peers that the node knew when it refused a plan. `participants` are the organizations that the
       preset puts into the channel, including external ones.
-    - `log`: the errors about a missing channel that the node logged when it started.
+    - `log`: the errors about a missing channel that the node logged when it started. With an `address`, they are
+      its latest reports that the endorsers' results differ.
     - `address`: set if the request took the route that `connect` gives to applications, or was meant to. The other
       requests use a forwarded port.
     """

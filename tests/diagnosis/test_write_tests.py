@@ -4,13 +4,16 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.diagnosis.causes.affected_stages import list_link_stages
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT
 from bevel_tui.records.snapshot import ChangedObject, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import (
     BESU,
     HEALTHY,
+    NOW,
     TWO_CLUSTER_FABRIC,
     besu_pages,
     describe_network,
@@ -38,6 +41,12 @@ def observe_companies(**faults):
 
 def evaluate(snapshot):
     return evaluate_health(snapshot, snapshot.networks[0])
+
+
+def reject_endorsements_of_bank():
+    pages = (write_calls("Endorse", OK=9), write_calls("Endorse", OK=9, Aborted=3))
+    snapshot = add_request_counts(observe_companies(), "bank/peer0", *pages)
+    return add_request_counts(snapshot, "maker/peer0", "", write_calls("Endorse", OK=3))
 
 
 def edit_cluster(snapshot, name, **fields):
@@ -97,14 +106,28 @@ def test_an_unreachable_partner_leaves_no_doubt_if_the_others_suffice():
     ("field", "blocked"), [("template.spec.containers[assets].image", ("bank",)), ("template.metadata.labels.team", ())]
 )
 def test_another_image_confirms_that_the_rejected_endorsements_are_a_fault(field, blocked):
-    snapshot = add_request_counts(
-        observe_companies(), "bank/peer0", write_calls("Endorse", OK=9), write_calls("Endorse", OK=9, Aborted=3)
-    )
-    snapshot = add_request_counts(snapshot, "maker/peer0", "", write_calls("Endorse", OK=3))
     change = ChangedObject("Deployment", "bank-net", "cc-assets", "cc-assets", 1, (field,))
-    snapshot = edit_cluster(snapshot, "north", changed=(change,))
+    snapshot = edit_cluster(reject_endorsements_of_bank(), "north", changed=(change,))
     assert evaluate(snapshot).blocked == blocked
     assert evaluate(snapshot).organizations["maker"].answer == "yes"
+
+
+@pytest.mark.parametrize(
+    ("times", "blocked"),
+    [(("59:50", "59:51", "59:52"), ("bank",)), (("59:52",), ()), (("50:50", "50:51", "50:52"), ())],
+    ids=["repeated", "once", "long ago"],
+)
+def test_differing_results_confirm_that_the_rejected_endorsements_are_a_fault(times, blocked):
+    lines = [
+        f"2027-01-15 07:{time}.000 UTC 18fe WARN [gateway] ProposalResponsePayloads do not match." for time in times
+    ]
+    snapshot = add_write_trials(
+        reject_endorsements_of_bank(), CALL, bank=replace(CALL, log=select_mismatches(lines, NOW))
+    )
+    health = evaluate(snapshot)
+    assert health.blocked == blocked
+    (link,) = health.broken_links
+    assert bool(list_link_stages(link)) != bool(blocked)
 
 
 @pytest.mark.parametrize(("count", "expected"), [(1, []), (3, [("FAB-IDENTITY", "warning")])])

@@ -6,6 +6,7 @@ contract is waiting. It takes one connection for each organization.
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -18,6 +19,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, measure_clock_offsets, open_node
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.diagnosis.health.write_tests import find_write_test
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.masking.redaction import mask_text
@@ -37,6 +39,7 @@ from bevel_tui.text.name_syntax import is_ip
 
 #: Seconds before a contract that has timed out is called again [hyperledger/fabric: core/endorser/endorser.go]
 HUNG_CONTRACT_SECONDS = 120.0
+_LOG_LINES = 200
 #: a node's organization, release and start
 _Start = tuple[str, str, str]
 
@@ -172,7 +175,9 @@ class _WriteTester:
             trust = (await read_trusts(cluster, [endpoint])).get(endpoint.id)
             route = ClientRoute(endpoint, await self._find_target(access, session, endpoint), trust)
             reply = NodeReply(tuple(trial for answer in state.answers for trial in answer.trials))
-            return await self.test.ask(replace(session, earlier=reply), route)
+            trials = await self.test.ask(replace(session, earlier=reply), route)
+            mismatches = await _read_mismatches(session, state)
+        return [replace(trial, log=mismatches) for trial in trials]
 
     async def _find_target(self, access: ClientAccess, session: ForwardedSession, endpoint: Endpoint) -> Target:
         if not endpoint.exposed:  # `connect` tells these applications to forward the port
@@ -187,6 +192,18 @@ class _WriteTester:
                 raise NotAskedError("unreachable", f"this machine cannot resolve {endpoint.host}")
             via = choose_address(lookup.addresses, endpoint.host)
         return Target(endpoint.host, endpoint.port, via, dialer, session.seconds)
+
+
+async def _read_mismatches(session: ForwardedSession, state: NodeState) -> tuple[str, ...]:
+    """Our own call has a single endorser, so only the log shows whether real clients' endorsements fail to match."""
+    if not any(counts.step == "endorsement" and counts.refused for counts in state.requests):
+        return ()
+    try:
+        async with asyncio.timeout(session.seconds):
+            lines = await session.client.logs(state.node.namespace, state.pod, state.node.release, tail=_LOG_LINES)
+    except (ApiError, OSError):
+        return ()
+    return tuple(map(mask_text, select_mismatches(lines, session.read_time())))
 
 
 async def _read_names(cluster: ConnectedCluster, network: Network) -> tuple[Dialer, Resolver]:

@@ -37,6 +37,8 @@ STAGES_BY_CODE: dict[str, Stages] = {
 
 def list_link_stages(broken: BrokenLink) -> Stages:
     """Return the stages at which a setting could have broken a link."""
+    if broken.has_mismatch:  # every endorser has accepted the request
+        return frozenset()
     if broken.link == "requests":
         return _BY_STEP.get(broken.step, _ENDORSEMENT)
     return _BY_LINK.get(broken.link, frozenset())

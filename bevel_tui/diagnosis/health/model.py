@@ -93,6 +93,7 @@ class BrokenLink:
     - `is_unconfirmed`: the fault is suspected but not confirmed.
     - `step`: the step at which client requests fail.
     - `is_refusal`: the node rejects these requests immediately.
+    - `has_mismatch`: it rejects them because the endorsers' results differ.
     - `serves_clients`: the node does not vote or endorse, but still passes on its clients' transactions.
     - `host`, `check`: set if a check detected the fault.
     - `fault`: set if a forwarded query detected it.
@@ -112,6 +113,7 @@ class BrokenLink:
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
     fault: ConnectionFault | None = field(default=None, repr=False)
+    has_mismatch: bool = False
 
     @property
     def shuts_out_partners(self) -> bool:

@@ -21,7 +21,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.client_trials import find_refused_requests, has_accepted_plans, list_failed_calls
 from bevel_tui.diagnosis.health.model import BrokenLink, Link
-from bevel_tui.diagnosis.health.rejection_causes import is_network_at_fault
+from bevel_tui.diagnosis.health.rejection_causes import has_disagreeing_endorsers, is_network_at_fault
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.naming import is_server_of
@@ -131,6 +131,8 @@ class RequestEvaluator:
         channels = (counts.channel,) if counts.channel else ()
         totals = f"since startup: {counts.passed} succeeded, {counts.failed} failed, {counts.refused} rejected, {counts.waiting} waiting"
         link = BrokenLink(kind, state, self._describe_errors(state, counts), channels, counts.contract, others, totals)
+        if counts.step == "endorsement" and is_refusal and has_disagreeing_endorsers(self._snapshot, state):
+            link = replace(link, has_mismatch=True)
         return replace(link, is_unconfirmed=not is_confirmed, step=counts.step, is_refusal=is_refusal)
 
     def _is_suspect(self, state: NodeState, counts: RequestCounts, is_changed: bool) -> bool:
