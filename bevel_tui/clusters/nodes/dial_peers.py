@@ -14,14 +14,10 @@ from dataclasses import replace
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.measure_pods import read_output
+from bevel_tui.reachability.links.dial_script import SCRIPT, SCRIPT_NAME
 from bevel_tui.records.node_dials import NodeDial
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.trace import OUTCOME_WORDS
-from bevel_tui.text.shell import read_script
-
-SCRIPT = read_script(__file__, "dial_peers.sh")
-#: the script's ``$0``
-SCRIPT_NAME = "bevel-tui-dial"
 
 
 async def dial_peers(client: ClusterClient, pod: Pod, dials: Sequence[NodeDial], seconds: float) -> list[NodeDial]:

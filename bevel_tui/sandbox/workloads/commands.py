@@ -6,7 +6,7 @@ import re
 import time
 from collections.abc import Sequence
 
-from bevel_tui.clusters.nodes import dial_peers
+from bevel_tui.reachability.links import dial_script
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.workloads.connections import dial_gateway
@@ -60,7 +60,7 @@ async def run_command(
             return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
         case ("node", "-e", script, body) if url := _LOCAL_URL.search(script):
             return _post_to_own_pod(world, cluster, obj, int(url[1]), body)
-        case ("bash", "-c", _, dial_peers.SCRIPT_NAME, _, *targets):
+        case ("bash", "-c", _, dial_script.SCRIPT_NAME, _, *targets):
             outcomes = (f"{target} {dial_gateway(world, world.sites[cluster], target)}\n" for target in targets)
             return CommandResult(0, "".join(outcomes))
         case _:

@@ -9,7 +9,7 @@ import socket
 
 import pytest
 
-from bevel_tui.clusters.nodes.dial_peers import SCRIPT, SCRIPT_NAME
+from bevel_tui.reachability.links.dial_script import SCRIPT, SCRIPT_NAME
 
 
 async def keep(reader, writer):
