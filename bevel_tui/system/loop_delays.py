@@ -30,11 +30,15 @@ class LoopDelays:
         self._timer.cancel()
         self._periods.append((self._timer.when(), self._loop.time()))
 
-    def could_cause_timeout(self, seconds: float, age: float) -> bool:
-        """Return whether the loop was late for most of a wait of `seconds` that ended `age` seconds ago."""
+    def sum_delays(self, seconds: float, age: float = 0.0) -> float:
+        """Return for how long the loop was late during a wait of `seconds` that ended `age` seconds ago."""
         end = self._loop.time() - age
         overlaps = (min(last, end) - max(first, end - seconds) for first, last in self._periods)
-        return sum(overlap for overlap in overlaps if overlap > 0) > max(seconds / 2, _ORDINARY_SECONDS)
+        return sum(overlap for overlap in overlaps if overlap > 0)
+
+    def could_cause_timeout(self, seconds: float, age: float) -> bool:
+        """Return whether the loop was late for most of such a wait."""
+        return self.sum_delays(seconds, age) > max(seconds / 2, _ORDINARY_SECONDS)
 
     def could_cause_any_timeout(self, seconds: float) -> bool:
         """Return whether the loop was late for most of any wait of `seconds`."""

@@ -119,7 +119,7 @@ class NodeQuerier:
         start = identify_start(state)
         blank = LedgerMetrics(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
         earlier = {one.channel: one for one in self.figures.get(node.id, ())}
-        current = self.metrics.read_page(page, blank)
+        current = [_account_for_delay(one, time.time()) for one in self.metrics.read_page(page, blank)]
         self.figures[node.id] = tuple(add_durations(one, earlier.get(one.channel)) for one in current)
         earlier_counts = {(one.step, one.channel, one.contract): one for one in self.requests.get(start, ())}
         all_counts = [replace(counts, asked=asked) for counts in self.metrics.read_requests(page)]
@@ -151,6 +151,14 @@ class NodeQuerier:
             return False
         age = activity.asked + self.clock_offsets.get(state.cluster, 0.0) - activity.blocks[-1].time
         return age <= self.metrics.longest_pause + LATENESS
+
+
+def _account_for_delay(figures: LedgerMetrics, received: float) -> LedgerMetrics:
+    """Date a sample after its block if that was made while the request was under way, so that it is not in the future."""
+    if figures.block_age is None or figures.block_age >= 0:
+        return figures
+    delay = min(-figures.block_age, received - figures.asked)
+    return replace(figures, asked=figures.asked + delay, block_age=figures.block_age + delay)
 
 
 def drop_pool_counts(answer: ProcessQueryResult) -> ProcessQueryResult:

@@ -17,6 +17,7 @@ from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.records.errors import BevelError, Code, describe_exception
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState
+from bevel_tui.system.loop_delays import measure_delays
 
 _STATES: dict[Code, AccessState] = {
     Code.CONTEXT_UNKNOWN: "no-context",
@@ -26,20 +27,24 @@ _STATES: dict[Code, AccessState] = {
 
 
 async def measure_access(client: KubeClient) -> Access:
-    """Send a small request to the API server and measure its latency.
+    """Send a small request to the API server and measure its latency, without this process's own delays.
 
     Raises ApiError if the server does not respond or rejects the credentials.
     """
     await client.authorize()  # log in first, so that it does not count as latency
+    sent = time.time()
     began = time.monotonic()
     try:
-        async with await client.open("GET", "/version", timeout=aiohttp.ClientTimeout(total=10)) as response:
-            latency = time.monotonic() - began
+        async with measure_delays() as delays:
+            response = await client.open("GET", "/version", timeout=aiohttp.ClientTimeout(total=10))
+        elapsed = time.monotonic() - began
+        latency = elapsed - delays.sum_delays(elapsed)
+        async with response:
             await response.read()
             if response.status in {401, 403}:
                 raise ApiError(response.status, "Unauthorized", "the API server rejected the credentials")
             document = await read_document(response) if response.status == 200 else {}
-            skew = read_skew(response)
+            skew = read_skew(response, sent)
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise ApiError(0, "Unreachable", describe_exception(error, "no response within 10 s")) from None
     if response.status >= 500:  # the error may be transient, so try again
