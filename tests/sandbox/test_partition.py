@@ -167,17 +167,22 @@ async def change_package_id(west, watching, network, options):
     server = ObjectRef("apps/v1", "Deployment", "cc-assets", CARRIER)
     (container,) = (await west.get(server))["spec"]["template"]["spec"]["containers"]
 
-    async def set_variables(variables):
+    async def set_variables(variables, answer):
         former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
         await west.patch(server, {"spec": {"template": {"spec": {"containers": [container | {"env": variables}]}}}})
-        await wait_for_health(watching, lambda health: not health.reason and {s.start for s in health.nodes} != former)
+
+        def has_restarted(health):
+            is_ready = all(state.state == "ready" for state in health.nodes)
+            return is_ready and health.answer == answer and {state.start for state in health.nodes} != former
+
+        await wait_for_health(watching, has_restarted)
 
     await set_variables(
-        [one | {"value": "assets_1:0"} if one["name"] == "CHAINCODE_ID" else one for one in container["env"]]
+        [one | {"value": "assets_1:0"} if one["name"] == "CHAINCODE_ID" else one for one in container["env"]], "no"
     )
     line = find_line([event async for event in api.check(network, options)])
     assert (line.status, line.facts["answer"]) == ("failed", "no")
-    await set_variables(container["env"])
+    await set_variables(container["env"], "yes")
 
 
 async def break_broadcasts(west, watching, network, options):

@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.diagnosis.health.write_tests import find_write_test
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.model import Network
@@ -73,7 +74,7 @@ async def add_write_trials(
     if any(trial.address for answer in snapshot.answers for trial in answer.trials):
         snapshot = replace(snapshot, answers=tuple(map(_drop_write_trials, snapshot.answers)))
     health = evaluate_health(snapshot, network)
-    trials = _keep_trials(earlier, is_quiet=is_quiet)
+    trials = _keep_trials(earlier, health, is_quiet=is_quiet)
     states = [state for state in _list_client_nodes(health) if _identify_node(state) not in trials]
     tester = _WriteTester(test, health, measure_clock_offsets(snapshot), read_access, SharedResults())
     try:
@@ -99,11 +100,18 @@ def _drop_write_trials(answer: ProcessQueryResult) -> ProcessQueryResult:
     return replace(answer, trials=tuple(trial for trial in answer.trials if not trial.address))
 
 
-def _keep_trials(earlier: Sequence[ProcessQueryResult], *, is_quiet: bool) -> dict[_Start, Sequence[ClientTrial]]:
+def _keep_trials(
+    earlier: Sequence[ProcessQueryResult], health: Health, *, is_quiet: bool
+) -> dict[_Start, Sequence[ClientTrial]]:
+    """Return the trials that are not due again. A contract's server that has started since its timeout is tried at once."""
+    servers = group_pairs(
+        (one.node.organization, one.ready_since) for one in health.nodes if one.node.role == "chaincode"
+    )
     kept: dict[_Start, Sequence[ClientTrial]] = {}
     for answer in earlier:
         trials = [trial for trial in answer.trials if trial.address]
-        is_hung = any(one.reason == TIMED_OUT and time.time() - one.asked < HUNG_CONTRACT_SECONDS for one in trials)
+        oldest = max((time.time() - HUNG_CONTRACT_SECONDS, *servers.get(answer.organization, ())))
+        is_hung = any(trial.reason == TIMED_OUT and trial.asked > oldest for trial in trials)
         if is_hung or (is_quiet and {trial.outcome for trial in trials} == {"accepted"}):
             kept[_identify_answer(answer)] = trials
     return kept
