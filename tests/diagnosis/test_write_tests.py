@@ -8,6 +8,7 @@ from bevel_tui.diagnosis.causes.affected_stages import list_link_stages
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT
 from bevel_tui.records.snapshot import ChangedObject, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import (
@@ -86,6 +87,16 @@ def test_an_address_that_this_machine_cannot_reach_is_untested_and_no_fault():
     snapshot = add_write_trials(observe_companies(), CALL, carrier=unsent)
     assert evaluate(snapshot).untested_clients == {"carrier": "no route"}
     assert (read_line(snapshot), list_roots(snapshot)) == (("ok", "yes", ""), [])
+
+
+def test_an_operator_who_reaches_none_of_its_addresses_has_tested_nothing():
+    network = describe_network("fabric", ("maker", "east", 3, 1))
+    snapshot = take_snapshot(network, fabric_pages(per_cluster(0), per_cluster(3)))
+    timeout = CheckResult(
+        id="tcp-connect", cluster="east", target="192.0.2.1:443", status="failed", summary="timeout", code="tcp-timeout"
+    )
+    health = evaluate(replace(snapshot, checks=(timeout,)))
+    assert (health.answer, list(health.untested_clients)) == ("unknown", ["maker"])
 
 
 def test_without_a_request_to_its_address_no_organization_is_tested():

@@ -139,8 +139,11 @@ def judge_snapshot(
         or join_reasons(evidence.failed_links.values()),
         remark=chain.note or _describe_joining(states, evidence),
         untested=(*list_untested(snapshot, network, health), *chain.untested),
-        untested_clients=dict(list_untested_clients(snapshot, shape, list_entry_nodes(evidence))),
     )
+    faultless = {
+        name: own for name, own in list_entry_nodes(evidence).items() if health.verdict.clients[name].answer == "yes"
+    }
+    health = replace(health, untested_clients=dict(list_untested_clients(snapshot, shape, faultless)))
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))

@@ -304,7 +304,7 @@ class Health:
     remark: str = ""
     #: the parts of a client's path that could not be tested, each as a phrase with the reason
     untested: tuple[str, ...] = ()
-    #: for each of our organizations that was not tested on its applications' route, a clause that says why
+    #: for each of our organizations that has no known fault but was not tested on its applications' route, the reason
     untested_clients: Mapping[str, str] = field(default_factory=dict)
 
     @property

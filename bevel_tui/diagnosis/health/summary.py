@@ -97,7 +97,11 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     closed_clusters = {one.cluster for one in probes if one.origin != one.cluster}
     is_seen_by_pods = all(broken.state.cluster in closed_clusters for broken in links)
     if links and all(broken.may_be_local for broken in links) and not is_seen_by_pods:
-        return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
+        untested = dict.fromkeys(
+            health.blocked, "this machine cannot reach their address, and may be outside its network"
+        )
+        reason = f"no node is reachable from this machine: {reason}"
+        return replace(health, answer="unknown", reason=reason, untested_clients=untested)
     return replace(health, answer="no", reason=reason)
 
 

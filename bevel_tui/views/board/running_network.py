@@ -88,7 +88,7 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
         is_external = marker.is_external(organization)
         if is_external:
             cells[CLIENTS] = Cell(words=label_external_row(organization, waits))
-        elif situation.clients.get(organization) == "yes" and organization in health.untested_clients:
+        elif organization in health.untested_clients:
             cells[CLIENTS] = _UNTESTED_CLIENTS
         elif organization in situation.clients:
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]

@@ -51,7 +51,7 @@ def _find_reason(snapshot: Snapshot, health: Health, row: Row, title: str, relea
     if title == LINKS:
         return f"not tested; {CHECK.spell()} tests them"
     if title == CLIENTS:
-        if health.organizations[row.organization].answer == "yes" and row.organization in health.untested_clients:
+        if row.organization in health.untested_clients:
             return f"not tested, because {health.untested_clients[row.organization]}"
         return health.organizations[row.organization].reason or health.reason or "no request has been tested"
     nodes = (

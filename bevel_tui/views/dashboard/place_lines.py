@@ -114,7 +114,7 @@ def draw_clients(situation: Situation, organization: str, canvas: Canvas) -> lis
     health = situation.recovery.health if situation.recovery else None
     verdict = health.organizations.get(organization) if health else None
     sentence = "Only its own operator can tell whether they can send transactions."
-    if health and verdict and verdict.answer == "yes" and organization in health.untested_clients:
+    if health and organization in health.untested_clients:
         sentence = f"They were not tested, because {health.untested_clients[organization]}."
     elif verdict is not None:
         sentence = f"They {describe_clients(verdict.answer, verdict.reason)}."
