@@ -16,7 +16,14 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
-from tests.faults.first_runs import NETWORKS, assert_failure_is_reported, print_run, set_pod_faults, start_clusters
+from tests.faults.first_runs import (
+    NETWORKS,
+    assert_failure_is_reported,
+    find_first_problem,
+    print_run,
+    set_pod_faults,
+    start_clusters,
+)
 from tests.marks import repeated
 from tests.virtual_clock import run_in_virtual_time
 
@@ -24,7 +31,7 @@ pytestmark = pytest.mark.sandbox
 
 EAST_GATEWAY = "127.101.1.*"
 LEADS_TO_WEST = f"{EAST_GATEWAY}:443 127.101.2.1:443"
-WEST_TO_EAST = "TCP 80, 15010 from west (127.102.2.1, 127.102.2.2 and 127.102.2.3) to east (127.101.1.1)"
+WEST_TO_EAST = "TCP 443, 15010 from west (127.102.2.1, 127.102.2.2 and 127.102.2.3) to east (127.101.1.1)"
 #: a hold lasts as long as a release may
 SHORT_HOLD = {"release": 45.0}
 JOINING_VALIDATOR = {"name": "beta", "cluster": "west", "besu": {"validators": 1, "members": 0}}
@@ -217,11 +224,8 @@ def test_rejected_peer_port_is_unproven_until_its_node_runs(tmp_path):
 
     run = run_in_virtual_time(deploy())
     assert select(run.events, "step-stalled", is_holding=True) == []
-    assert_failure_is_reported(run, ExitCode.TIMEOUT)
-    assert run.events[-1].error == (
-        "west/beta-bes/announce-validators: the run reached its time limit. "
-        "Pods in west cannot reach east: connection refused on TCP 15010."
-    )
+    assert_failure_is_reported(run, ExitCode.UNREACHABLE)
+    assert find_first_problem(run.events).cause == "Pods in west cannot reach east: connection refused on TCP 15010."
 
 
 def forbid_probe_pods(request):

@@ -76,7 +76,7 @@ async def read_dashboard_causes(deployed):
         await watching.compare(30)
         snapshot = watching.now()
     (situation,) = evaluate_situations(snapshot, adapt_findings(api.diagnose(snapshot), snapshot)).values()
-    causes = (chain.cause for chain in situation.causes if chain.cause)
+    causes = (chain.cause for chain in situation.chains if chain.cause)
     return [describe(one.finding.code, one.sentence, one.finding.remedy) for one in causes]
 
 
