@@ -56,3 +56,21 @@ async def test_a_wallet_uses_the_token_at_a_member_or_else_at_a_validator(deploy
         health = await query_nodes_once(watching, deployed.network.name)
     tested = {(one.node.organization, one.node.role) for one in health.nodes if list_write_trials(one)}
     assert (tested, health.untested_clients) == ({("alpha", "member"), ("beta", "validator")}, {})
+
+
+async def assert_all_clients_are_tested(deployed):
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        health = await query_nodes_once(watching, deployed.network.name)
+    outcomes = [(trial.outcome, trial.detail) for trial in index_trials(health).values()]
+    assert outcomes == [("accepted", "")] * len(health.organizations) != []
+
+
+@with_deployed_copy("fabric-laptop")
+async def test_without_a_gateway_the_route_is_a_forwarded_port(deployed):
+    await assert_all_clients_are_tested(deployed)
+
+
+@with_deployed_copy("quorum-one-cluster")
+async def test_goquorum_is_tested_although_it_has_no_metrics(deployed):
+    await assert_all_clients_are_tested(deployed)
