@@ -66,6 +66,7 @@ def connect_clusters(snapshot, monkeypatch):
     monkeypatch.setattr(health_evidence, "query_nodes", responses)
     monkeypatch.setattr(health_evidence, "recount_requests", responses)
     monkeypatch.setattr(ledger_health, "query_contracts", AsyncMock(return_value=()))
+    monkeypatch.setattr(ledger_health, "add_write_trials", AsyncMock(side_effect=lambda snapshot, *_: snapshot))
     monkeypatch.setattr(ledger_health, "measure_pods", AsyncMock(return_value=Measurements()))
     monkeypatch.setattr(node_states, "sample_nodes", sample_nodes)
     monkeypatch.setattr(node_states.NodeReader, "_ask", AsyncMock(return_value=[]))
