@@ -108,7 +108,9 @@ def check_agreement(world, folder, monkeypatch):
     assert (line.facts["answer"], line.summary) == (ledger["takes_transactions"], ledger["summary"])
     assert situation.state.name == reported["network_states"][world.network.name]
     assert (situation.state.name == "down") == (ledger["takes_transactions"] == "no")
-    assert status_code == diagnose_code
+    has_outage = ledger["takes_transactions"] == "no" or bool(ledger["not_from"])
+    without_fault = 0 if ledger["takes_transactions"] == "yes" else 9
+    assert status_code == (7 if has_outage or diagnose_code == 7 else without_fault)
     assert status_code == 7 or line.status != "failed"
     assert reported["causes"] == diagnosed["causes"]
     check_causes(snapshot, diagnosed["causes"], situation, line, monkeypatch)
