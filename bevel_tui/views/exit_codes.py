@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
@@ -29,8 +30,14 @@ def choose_status_exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCod
     healths = [(states[network.name], evaluate_health(snapshot, network)) for network in snapshot.networks]
     if any(state.is_about_ledger and health.has_outage for state, health in healths):
         return ExitCode.FINDINGS
-    if healths and all(state.has_nodes and health.is_proven for state, health in healths):
+    if healths and all(state.has_nodes and _is_seen_to_work(snapshot, health) for state, health in healths):
         return code
     causes = explain_networks(snapshot, diagnosis).causes
     has_fault = any(cause.role != "waiting" and cause.finding.severity == "error" for cause in causes)
     return ExitCode.FINDINGS if has_fault else ExitCode.UNKNOWN
+
+
+def _is_seen_to_work(snapshot: Snapshot, health: Health) -> bool:
+    """During a run, failed checks are set aside. They may be the reason why an organization's clients were not tested."""
+    has_failed_check = any(check.facts.get(EARLIER_STATUS_FACT) == "failed" for check in snapshot.checks)
+    return health.is_proven and not (has_failed_check and health.untested_clients)

@@ -13,7 +13,10 @@ import yaml
 from click.testing import CliRunner
 
 from bevel_tui.cli import cli
+from bevel_tui.clusters.state import received_bundles
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.operator_waits import OPEN_WORK_KEY, OpenWork, OperatorWait
+from bevel_tui.records.steps import ObjectRef
 from tests.cli.virtual_commands import run_command
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE
@@ -91,6 +94,23 @@ async def test_a_run_explains_a_state_but_hides_no_outage(deployed):
     output = await run_command(f"bevel-tui status {TRADE} --kubeconfig {kubeconfig}", 7)
     assert " Down " in output.splitlines()[0]
     assert "◐ A bevel-tui run is changing the network." in output.splitlines()
+
+
+@pytest.mark.parametrize(("is_waiting", "expected"), [(False, (9, "deploying")), (True, (7, "degraded"))])
+@with_deployed_copy(TRADE)
+async def test_a_lost_route_is_never_a_success_during_a_run(deployed, is_waiting, expected):
+    client = deployed.sandbox.runtime.world.sites["bevel-west"].client
+    await client.delete(ObjectRef("networking.k8s.io/v1", "Ingress", "peer0", "carrier-net"))
+    await asyncio.sleep(10)
+    if is_waiting:
+        wait = OperatorWait(organizations=("insurer",), subject="approval of assets", source="ledger")
+        work = {"carrier": OpenWork(time=time.time(), waits=(wait,)).model_dump(mode="json")}
+        record = received_bundles.ref("trade")
+        metadata = {"name": record.name, "namespace": record.namespace}
+        data = {OPEN_WORK_KEY: json.dumps(work)}
+        await client.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data})
+    await hold_lease(deployed)
+    assert (await read_status(deployed.sandbox.kubeconfig))[:2] == expected
 
 
 @with_deployed_copy(TRADE)

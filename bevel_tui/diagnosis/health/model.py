@@ -324,10 +324,9 @@ class Health:
 
     @property
     def is_proven(self) -> bool:
-        """Whether the ledger was seen to work, and nothing suggests that the clients of one of our organizations fail."""
-        own = {state.node.organization for state in self.nodes if state.node.managed}
-        doubted = {link.state.node.organization for link in self.broken_links if link.is_unconfirmed}
-        clients = (verdict for name, verdict in self.organizations.items() if name in own & doubted)
+        """Whether the ledger was seen to work, also for each of our organizations whose nodes we can see."""
+        own = {state.node.organization for state in self.nodes if state.node.managed and state.pod}
+        clients = (verdict for name, verdict in self.organizations.items() if name in own)
         return self.answer == "yes" and all(verdict.answer == "yes" for verdict in clients)
 
     @property

@@ -30,6 +30,7 @@ from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.debugging.bug_reports import report_task_failure
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
+from bevel_tui.diagnosis.relations.open_work import find_open_work, is_first_deployment_open
 from bevel_tui.diagnosis.suspects import Suspects, find_suspects, list_compared_pods
 from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.load import parse_stored
@@ -326,7 +327,9 @@ class Watching:
 
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
         if is_run_active(snapshot, network.name):
-            self.checks.record_deployment(network.name)
+            # A run that only waits for other operators can do so for days, and breaks no address meanwhile.
+            if is_first_deployment_open(snapshot, network) or not find_open_work(snapshot, network).waits:
+                self.checks.record_deployment(network.name)
             self._changing.add(network.name)
         elif network.name in self._changing:  # the nodes were last queried before the run had finished
             self._changing.remove(network.name)
