@@ -118,3 +118,11 @@ def test_missing_peers_mark_the_cluster_that_was_cut_off(peers, suspects):
     network = describe_network("besu", ("maker", "east", 2, 0), ("carrier", "west", 2, 0), ("bank", "north", 2, 0))
     findings = diagnose(take_snapshot(network, besu_pages(peers, per_cluster(1, 1, 1)))).findings
     assert [finding.cluster for finding in findings if finding.code == "LEDGER-MESH"] == suspects
+
+
+def test_partition_without_a_test_lists_the_rules_for_all_ports():
+    (partition,) = (one for one in diagnose(observe(PARTITIONED, "")).findings if one.code == "NET-PARTITION")
+    assert partition.remedy.splitlines()[1:] == [
+        "TCP 80, 443 from east to west (its gateway)",
+        f"TCP 80, 443 from west to east ({ADDRESS})",
+    ]

@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.rules.commit_delays import explain_commit_delay
+from bevel_tui.diagnosis.rules.firewall_rules import advise_on_directions
 from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork, advise_on_state
 from bevel_tui.diagnosis.rules.partner_gateways import report_partner_gateways
 from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
@@ -133,7 +134,7 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
         elif _is_gateway_only_suspect(health):
             yield from report_partner_gateways(PARTITION, network, health)
         elif health.is_split:
-            yield _report_partition(network, health)
+            yield _report_partition(snapshot, network, health)
         elif health.stuck_pools:
             yield _report_stuck_pools(network, health)
         elif health.packet_losses and not health.failed_nodes:
@@ -466,7 +467,7 @@ def _has_reached_other_server(snapshot: Snapshot, host: str, error: str) -> bool
     return _OTHER_NAME.search(error) is not None and any(split_target(one.target)[0] == host for one in passed)
 
 
-def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
+def _report_partition(snapshot: Snapshot, network: NetworkFacts, health: Health) -> FindingDraft:
     """Report clusters whose nodes are apart. Only a failed connection rules out the nodes themselves."""
     involved = set(chain(*health.cuts))
     sources = Counter(source for source, _ in health.cuts)
@@ -475,7 +476,8 @@ def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
     place = max(reporting or nodes, key=lambda state: sources[state.cluster])
     faults = (fault for fault in health.faults if fault.is_between_clusters)
     failures = [fault.failure for fault in faults if fault.failure.direction in health.failed_links]
-    remedy = _advise_on_partition(nodes, {failure.outcome for failure in failures})
+    firewall = advise_on_directions(snapshot, network, health.failed_links or health.cuts)
+    remedy = _advise_on_partition(nodes, {failure.outcome for failure in failures}, firewall)
     clause = _describe_partition(health)
     command = bevel_tui_command(network.name, "check")
     errors = dict.fromkeys(f"{one.origin}: {one.error}" for one in failures if one.source != "relay")
@@ -511,25 +513,22 @@ def _describe_partition(health: Health) -> str:
     return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) -> str:
-    ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
-    remedy = (
-        f"Pods in each cluster must be able to reach the other cluster's gateway{f' (TCP {ports})' if ports else ''}."
-    )
+def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome], firewall: Sequence[str]) -> str:
+    """Return the remedy. `firewall` has the lines of `advise_on_directions`."""
+    introduction, *rules = firewall
     if outcomes & UNCONNECTED:
-        remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
-    elif "closed" in outcomes:
-        remedy = f"Check the access rules of the load balancers and gateways, and of any proxy in between. {remedy}"
+        return "\n".join((introduction, *rules))
+    if "closed" in outcomes:
+        remedy = "Check the access rules of the load balancers and gateways, and of any proxy in between."
     else:
-        remedy = f"{CHECK_MTU if outcomes else _LINK_OR_NODES} {remedy}"
+        remedy = CHECK_MTU if outcomes else _LINK_OR_NODES
     if any(state.node.role == "validator" for state in nodes):
-        remedy += " If they can, restart a node that has lost its peers."
+        remedy += " If the links work, restart a node that has lost its peers."
     if question := ask_operators(
         [state for state in nodes if state.state == "unseen"], "whether their nodes are running"
     ):
         remedy += f" {question}"
-    test = _SUGGEST_CHECK if outcomes else "To test the link, run:"
-    return f"{remedy} {test}"
+    return "\n".join((f"{remedy} These connections must be open:", *rules))
 
 
 def ask_operators(states: Sequence[NodeState], request: str = "") -> str:

@@ -34,7 +34,6 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.check_round import CheckRound
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
-from bevel_tui.operations.watch.last_run import LAST_RUN, read_last_run
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
@@ -308,14 +307,7 @@ def _has_current_nodes(health: Health) -> bool:
 
 
 async def probe_once(watching: CheckedClusters, network: Network) -> None:
-    """Run all checks once on a network's managed clusters, and trace their failures.
-
-    The links that its last deployment found blocked are read again too, because no check from this machine tests them.
-    """
-    recorded = read_last_run(network.name, watching.names(network.name))
-    watching.checks.put(
-        network.name, LAST_RUN, watching.checks.begin(), tuple(one for one in recorded if one.id != LAST_RUN)
-    )
+    """Run all checks once on a network's managed clusters, and trace their failures."""
     await _WatchRound(watching, network).run()
 
 
