@@ -19,7 +19,7 @@ TWO_LEDGERS = (
 _COMPARED = (("genesis", "genesis block", "ledger-other-genesis"), ("chain-id", "chain ID", "ledger-other-chain"))
 
 
-def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
+def compare_ledgers(results: Sequence[CheckResult], cluster: str) -> list[CheckResult]:
     """Compare one cluster's nodes with the nodes of all clusters in `results`.
 
     Return an empty list if there is nothing to compare.
@@ -29,7 +29,7 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
     if not own_answers or len(answers) < 2:
         return []
     result = partial(CheckResult, id=AGREES, cluster=cluster, target=f"the nodes of {cluster}")
-    summary = f"all {len(answers)} nodes have the same ledger"
+    summary = f"{count_compared(len(answers), results)} have the same ledger"
     for fact, label, code in _COMPARED:
         usual, odd = _find_minority(answers, fact)
         own_odd = next((answer for answer in odd if answer.cluster == cluster), None)
@@ -44,6 +44,12 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
     facts = own_answers[0].facts
     evidence = tuple(f"{label} {facts[fact]}" for fact, label, _ in _COMPARED if fact in facts)
     return [result(status="ok", summary=summary, evidence=evidence)]
+
+
+def count_compared(count: int, results: Iterable[CheckResult]) -> str:
+    """Return a phrase such as ``all 4 nodes``, which only says "all" if no check has kept a node from responding."""
+    is_partial = any(one.status == "failed" or (one.id, one.status) == ("protocol", "skipped") for one in results)
+    return f"{count} nodes" if is_partial else f"all {count} nodes"
 
 
 def list_protocol_results(results: Iterable[CheckResult]) -> list[CheckResult]:

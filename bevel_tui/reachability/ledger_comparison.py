@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
-from bevel_tui.reachability.ledger_agreement import list_protocol_results
+from bevel_tui.reachability.ledger_agreement import count_compared, list_protocol_results
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
@@ -202,9 +202,10 @@ def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
     chains = [reading.genesis for reading in readings if reading.genesis]
     has_sent = _has_sent_transaction(results)
     if len(chains) > max(len(heights), 1) and len(set(chains)) == 1:
-        yield f"all {len(chains)} nodes have the same genesis block"
+        yield f"{count_compared(len(chains), results)} have the same genesis block"
     elif len(heights) > 1:
-        yield f"all {len(heights)} nodes have the same blocks" + ("" if has_sent else f" (latest: {min(heights)})")
+        latest = "" if has_sent else f" (latest: {min(heights)})"
+        yield f"{count_compared(len(heights), results)} have the same blocks{latest}"
     elif heights and not has_sent:
         yield f"block {heights[0]}"
 

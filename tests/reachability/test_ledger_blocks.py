@@ -65,6 +65,10 @@ def test_two_nodes_in_step_tell_a_block_in_common(one: int, other: int) -> None:
 
 def test_the_line_names_the_block_that_all_have() -> None:
     assert list(describe_blocks([node("a", 100), node("b", 97)])) == ["all 2 nodes have the same blocks (latest: 97)"]
+    silent = node("c", 100).model_copy(update={"status": "failed", "facts": {}})
+    assert list(describe_blocks([node("a", 100), node("b", 97), silent])) == [
+        "2 nodes have the same blocks (latest: 97)"
+    ]
 
 
 def test_the_line_names_one_block_only_after_a_transaction() -> None:
