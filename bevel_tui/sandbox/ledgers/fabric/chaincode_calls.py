@@ -6,7 +6,7 @@ server whose address is in that package [core/chaincode/lifecycle/endorsement_in
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT
@@ -79,3 +79,12 @@ def _find_server_problem(world: World, package: InstalledPackage) -> str:
         if package_id != package.id:
             return f"chaincode registration failed: chaincode id is {package_id}"
     return ""
+
+
+def choose_needed(msps: Sequence[str], is_enough: Callable[[Sequence[str]], bool]) -> list[str]:
+    """Return organizations that satisfy a policy and have none to spare, preferring the first. Return none if all don't."""
+    needed = list(msps) if is_enough(msps) else []
+    for msp in reversed(msps):
+        others = [other for other in needed if other != msp]
+        needed = others if others and is_enough(others) else needed
+    return needed

@@ -16,7 +16,7 @@ from math import comb
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.sandbox.ledgers.fabric import blocks
-from bevel_tui.sandbox.ledgers.fabric.chaincode_calls import find_package, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.chaincode_calls import choose_needed, find_package, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.gateway import open_channel
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node
@@ -134,10 +134,7 @@ def _list_layouts(msps: Sequence[str], is_enough: Callable[[Sequence[str]], bool
     if not is_enough(msps):
         return []
     if 2 ** len(msps) > _MAX_COMBINATIONS:
-        needed = list(msps)
-        for msp in reversed(msps):
-            others = [other for other in needed if other != msp]
-            needed = others if is_enough(others) else needed
+        needed = choose_needed(msps, is_enough)
         kept = needed + [msp for msp in msps if msp not in needed]
         while comb(len(kept), len(needed)) > _MAX_COMBINATIONS:
             kept.pop()

@@ -7,7 +7,6 @@ is never executed, so every function returns an empty result. Peers record the o
 from __future__ import annotations
 
 import base64
-import itertools
 from collections.abc import Callable, Container
 from dataclasses import dataclass
 from functools import partial
@@ -23,7 +22,12 @@ from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_number, read_text
 from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, replication, unloaded_channels
-from bevel_tui.sandbox.ledgers.fabric.chaincode_calls import find_launch_problem, find_package, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.chaincode_calls import (
+    choose_needed,
+    find_launch_problem,
+    find_package,
+    is_endorsed,
+)
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.config_queries import query_committed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
@@ -214,7 +218,7 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
 def endorse(world: World, component: Component, request: bytes) -> bytes:
     """Handle a Gateway.Endorse request.
 
-    If the request does not specify the endorsing organizations, use the smallest set that satisfies the policy.
+    If the request does not specify the endorsing organizations, use a set that satisfies the policy and has none to spare.
     """
     signed = read_bytes(request, 3)
     if unloaded_channels.is_unloaded(world, digest(component.certificate or b""), read_text(request, 2)):
@@ -224,8 +228,7 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     peers, failures = _find_peers(world, call, component, endorsers, compares_results=True)
     if not endorsers:
         _require_first_endorsement(world, component, peers, failures)
-        groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
-        endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
+        endorsers = choose_needed(list(peers), partial(is_endorsed, call.channel, call.definition))
     if not endorsers or not peers.keys() >= set(endorsers):
         raise _build_endorsement_error(failures)
     identities = (identify_node(world, peers[msp], blocks.PEER_PORT) for msp in endorsers)
