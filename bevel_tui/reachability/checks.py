@@ -57,8 +57,9 @@ _STABLE_FAILURE_SECONDS = 10.0
 _OUTSIDE = "tcp-only-inside"
 _NUMBERS = re.compile(r"\d+")
 
-#: the default limit on concurrent connections across one caller's checks
-SOCKETS = 256
+#: the default limit on concurrent connections across one caller's checks. A larger burst of handshakes can make a small
+#: gateway time out.
+SOCKETS = 32
 
 
 async def check_cluster(

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bevel_tui.clusters.ca_certificates import read_trusts
@@ -35,12 +35,14 @@ from bevel_tui.records.client_trials import TIMED_OUT, ClientTrial
 from bevel_tui.records.errors import BevelError, describe_exception
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.system.loop_delays import TOO_BUSY, measure_delays
 from bevel_tui.system.tasks import SharedResults, gather_all
 from bevel_tui.text.name_syntax import is_ip
 
 #: Seconds before a contract that has timed out is called again [hyperledger/fabric: core/endorser/endorser.go]
 HUNG_CONTRACT_SECONDS = 120.0
 _LOG_LINES = 200
+_MAX_CONCURRENT_TRIALS = 16
 #: a node's organization, release and start
 _Start = tuple[str, str, str]
 
@@ -137,6 +139,7 @@ class _WriteTester:
     clock_offsets: Mapping[str, float]
     read_access: Callable[[], Awaitable[ClientAccess]]
     shared: SharedResults[Any]
+    slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_TRIALS))
 
     async def try_node(self, state: NodeState) -> Sequence[ClientTrial]:
         """Return a node's trials, or else a single one that says why none was made."""
@@ -147,7 +150,11 @@ class _WriteTester:
             access: ClientAccess = await self.shared.get("access", self.read_access)
             endpoint = self._find_endpoint(access, state)
             address = f"{endpoint.host}:{endpoint.port}"
-            trials = await self._try_endpoint(access, state, endpoint)
+            async with self.slots, measure_delays() as delays:
+                trials = await self._try_endpoint(access, state, endpoint)
+            has_timed_out = any(trial.reason == TIMED_OUT for trial in trials)
+            if has_timed_out and delays.could_cause_any_timeout(access.network.probe.timeout):
+                raise NotAskedError("unreachable", TOO_BUSY)
         except NotAskedError as error:
             trials = [replace(untested, reason=error.reason, detail=str(error))]
         except (ProbeError, OSError) as error:
@@ -168,11 +175,8 @@ class _WriteTester:
     def _find_endpoint(self, access: ClientAccess, state: NodeState) -> Endpoint:
         wanted = (state.node.organization, state.node.release, self.test.probe)
         for endpoint in access.endpoints:
-            if (
-                endpoint.organization,
-                endpoint.release,
-                endpoint.probe,
-            ) == wanted and endpoint.cluster in access.clusters:
+            is_wanted = (endpoint.organization, endpoint.release, endpoint.probe) == wanted
+            if is_wanted and endpoint.cluster in access.clusters:
                 return endpoint
         raise NotAskedError("missing", f"the address of {state.node} is not known")
 

@@ -51,8 +51,6 @@ from bevel_tui.system.tasks import gather_or_stop
 
 #: seconds before a refused request is repeated, which is enough to finish a join or a commit
 _REPEAT_SECONDS = 1.0
-#: A majority of many organizations has thousands of layouts, which would bloat the snapshot.
-_MAX_LAYOUTS = 256
 _MAX_LOG_LINES = 5
 _MAX_LINE_LENGTH = 1000
 #: [hyperledger/fabric: core/endorser/msgvalidation.go, discovery/service.go, discovery/endorsement/endorsement.go]
@@ -194,7 +192,7 @@ class _ChannelClient:
         if not layouts:
             return replace(blank, reason="unexpected", detail=f"the peer responded with: {error or 'an empty plan'}")
         ids = list_custom_msp_ids(self.session.network)
-        kept_layouts = layouts if len(layouts) <= _MAX_LAYOUTS else []
+        kept_layouts = layouts if len(layouts) <= discovery_messages.MAX_LAYOUTS else []
         named = tuple(tuple(find_msp_owner(ids, msp) for msp in layout) for layout in kept_layouts)
         return replace(blank, outcome="accepted", layouts=named)
 
