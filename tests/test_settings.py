@@ -9,7 +9,7 @@ import pytest
 from bevel_tui import settings
 from bevel_tui.cli import main
 from bevel_tui.cli.common.run_settings import SETTABLE, SettingsDefaults
-from bevel_tui.cli.setup import build_wizard
+from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.key_bindings import is_key
 from bevel_tui.system import locations
@@ -36,10 +36,23 @@ def test_no_file_and_an_empty_one_set_nothing() -> None:
 def test_runs_from_screens_use_the_settings(monkeypatch):
     written("charts: /from-file\ngateway_charts: /gateways\ntimeout: 1h30m\n")
     monkeypatch.setenv("BEVEL_TUI_CHARTS", "/from-environment")
-    _, setup = build_wizard("chosen", None, 1.0)
+    _, setup = build_wizard(WizardOptions("chosen", speed=1.0))
     options = setup.make_options(close=True)
     assert (options.charts, options.gateway_charts, options.timeout) == ("/from-environment", "/gateways", 5400.0)
     assert (options.kubeconfig, options.close) == ("chosen", True)
+
+
+@pytest.mark.parametrize("command", [[], ["setup"]])
+def test_the_wizard_opens_with_a_kubeconfig_and_charts(command, monkeypatch) -> None:
+    opened = []
+    monkeypatch.setenv("BEVEL_TUI_CHARTS", "/from-environment")
+    monkeypatch.setattr("bevel_tui.cli.common.options.has_terminal", lambda: True)
+    monkeypatch.setattr("bevel_tui.cli.setup.run_wizard", lambda given: opened.append(build_wizard(given)[1]) or 0)
+    with pytest.raises(SystemExit, match="0"):
+        main(None, [*command, "--kubeconfig", "chosen", "--charts", "/bevel"])
+    options = opened[0].make_options()
+    assert (options.kubeconfig, options.charts) == ("chosen", "/bevel")
+    assert opened[0].command().endswith(" --kubeconfig chosen --charts /bevel")
 
 
 def test_what_is_set_is_what_commands_start_from() -> None:

@@ -38,6 +38,9 @@ _OBSERVING_COMMANDS = ("status", "diagnose", "deploy", "plan")
 #: These commands connect several times, and must not wait for the same silent cluster each time.
 _RECONNECTING_COMMANDS = ("deploy", "rollback", "plan", "close", "destroy", "renew", "backup", "contract", "connect")
 
+#: the options of `deploy` that open the wizard if no preset is given
+_WIZARD_OPTIONS = ("kubeconfig", "charts", "gateway_charts", "speed")
+
 
 class _Commands(help_format.ClickGroup):
     """A command group that looks up commands in `SECTIONS` and imports only the one being run."""
@@ -108,12 +111,12 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
         return
     require_valid_settings(ctx)
     if preset is None:
-        if _list_given(ctx, ("own", *options)):
+        if set(_list_given(ctx, ("own", *options))) - set(_WIZARD_OPTIONS):
             raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
         from bevel_tui.cli import setup
 
         if shared.is_served() or shared.has_terminal():
-            ctx.exit(setup.run_wizard(speed=options["speed"], kubeconfig=options["kubeconfig"]))
+            ctx.exit(setup.run_wizard(setup.WizardOptions(**{name: options[name] for name in _WIZARD_OPTIONS})))
         click.echo(ctx.get_help())
         ctx.exit(ExitCode.USAGE)
     from bevel_tui.cli.deploy import deploy

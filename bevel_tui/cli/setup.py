@@ -6,6 +6,7 @@ import io
 import itertools
 import sys
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
@@ -29,6 +30,25 @@ if TYPE_CHECKING:
 _TO_DEMO = -1
 
 
+@dataclass(frozen=True, slots=True)
+class WizardOptions:
+    """The options that both wizards take from the command line. `output` is the preset's default path."""
+
+    kubeconfig: str | None = None
+    output: Path | None = None
+    speed: float = 1.0
+    charts: str | None = None
+    gateway_charts: str | None = None
+
+    def read_run_settings(self) -> dict[str, Any]:
+        """Return the user's settings for all runs, overridden by these options."""
+        given = {"charts": self.charts, "gateway_charts": self.gateway_charts}
+        return read_run_settings() | {name: value for name, value in given.items() if value}
+
+
+_NO_OPTIONS = WizardOptions()
+
+
 @click.command(cls=help_format.ClickCommand)
 @click.option(
     "--plain",
@@ -39,8 +59,9 @@ _TO_DEMO = -1
     "--file", "-o", "--output", "output", metavar="FILE", type=options.PlaceOrFormat(), help="Preset file to write."
 )
 @options.kubeconfig
+@options.charts
 @options.speed
-def command(plain: bool, output: Path | None, kubeconfig: str | None, speed: float) -> int:
+def command(plain: bool, **given: Any) -> int:
     """Open the wizard to choose clusters, a ledger and organizations, then save a preset and deploy it.
 
     \b
@@ -48,25 +69,25 @@ def command(plain: bool, output: Path | None, kubeconfig: str | None, speed: flo
       bevel-tui setup
       bevel-tui setup --plain --file my-network.yaml
     """
-    return (ask_questions if plain else run_wizard)(kubeconfig=kubeconfig, output=output, speed=speed)
+    return (ask_questions if plain else run_wizard)(WizardOptions(**given))
 
 
-def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
+def run_wizard(given: WizardOptions = _NO_OPTIONS) -> int:
     """Run the full-screen wizard, falling back to line-by-line prompts if the terminal does not support UTF-8.
 
     Raises BevelError(usage) if there is no terminal.
     """
     if options.has_terminal() and not can_show_screens():
         click.echo("Full-screen mode needs a UTF-8 locale, such as LANG=C.UTF-8.\nUsing plain prompts instead.")
-        return ask_questions(kubeconfig=kubeconfig, output=output, speed=speed)
+        return ask_questions(given)
     if not can_show_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
     shrink_tls_buffers()
-    app, setup = build_wizard(kubeconfig, output, speed)
+    app, setup = build_wizard(given)
     with api.terminal_taken():
         code = app.run()
     if code == _TO_DEMO:
-        return _run_demo(lambda: run_wizard(kubeconfig=kubeconfig, output=output, speed=speed))
+        return _run_demo(lambda: run_wizard(given))
     if not is_served():
         _print_result(app, setup)
         _mention_drafts(setup)
@@ -92,7 +113,7 @@ def _run_demo(open_wizard: Callable[[], int]) -> int:
     return int(root.invoke(demo, open_wizard=open_wizard) or 0)
 
 
-def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
+def build_wizard(given: WizardOptions) -> tuple[BevelApp, Setup]:
     """Build the app with its home screen, and the wizard's state. Raises BevelError if the settings are invalid."""
     appearance = read_appearance()
     from bevel_tui.clusters.kube.contexts import kubeconfig_paths
@@ -101,8 +122,8 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
     from bevel_tui.ui.wizard.session import Setup, has_contexts
     from bevel_tui.ui.wizard.start import StartScreen
 
-    setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
-    paths = kubeconfig_paths(kubeconfig)
+    setup = Setup(build_hooks(given.speed), given.kubeconfig, given.output, RecentPresets(), given.read_run_settings())
+    paths = kubeconfig_paths(given.kubeconfig)
     has_kubeconfig = has_contexts(paths)
     first = StartScreen(setup, clusters=has_kubeconfig, note="" if has_kubeconfig else _describe_missing(paths[0]))
     return BevelApp(first, **appearance), setup
@@ -241,7 +262,7 @@ def build_hooks(speed: float) -> Hooks:
     return Hooks(sandbox=sandbox, deploy=deploy, dashboard=dashboard, watch=watch, demo=lambda app: app.exit(_TO_DEMO))
 
 
-def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
+def ask_questions(given: WizardOptions) -> int:
     """Run the wizard as line-by-line prompts, then deploy if the user chooses to.
 
     Raises BevelError or KeyboardInterrupt.
@@ -256,7 +277,9 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Setup
 
-    setup: Setup = Setup(kubeconfig=kubeconfig, output=output, recent=RecentPresets(), run_settings=read_run_settings())
+    setup: Setup = Setup(
+        kubeconfig=given.kubeconfig, output=given.output, recent=RecentPresets(), run_settings=given.read_run_settings()
+    )
     for stream in (sys.stdin, sys.stdout):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors="replace")
@@ -278,6 +301,6 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         yes=False,  # simulated clusters need no confirmation
         output="plain",
         color="never",
-        speed=speed,
+        speed=given.speed,
         **setup.run_settings,
     )

@@ -17,7 +17,7 @@ from typing import Any
 from rich.segment import Segment
 from rich.style import Style
 
-from bevel_tui.cli.setup import build_wizard
+from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import Network
 from bevel_tui.records.client_report import ClientReport
@@ -159,7 +159,7 @@ async def record() -> str:
     sandbox = await start(CONTEXTS, speed=SPEED, domains=[f"{context}.example.test" for context in CONTEXTS])
     try:
         os.environ["KUBECONFIG"] = str(sandbox.kubeconfig)  # as an option, the path would appear in commands
-        app, _ = build_wizard(None, None, SPEED)
+        app, _ = build_wizard(WizardOptions(speed=SPEED))
         async with run_app(app, (WIDTH, HEIGHT)) as pilot:
             user = Recorder(app, pilot)
             await answer_wizard(user)

@@ -12,7 +12,7 @@ from textual.widgets import Input
 
 from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
-from bevel_tui.cli.setup import build_wizard
+from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
 from bevel_tui.records.steps import ObjectRef
@@ -80,7 +80,7 @@ class Operator(DeployScreenUser):
 @pytest.mark.usefixtures("sandbox_in_process")
 async def test_a_fabric_network_lives_and_ends_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    app, setup = build_wizard(str(tmp_path / "no-kubeconfig"), None, SPEED)
+    app, setup = build_wizard(WizardOptions(str(tmp_path / "no-kubeconfig"), speed=SPEED))
     app.theme = os.environ.get("BEVEL_TUI_THEME", "dark")
     async with run_app(app, (80, 24)) as pilot:
         ann = Operator(app, pilot)
@@ -189,7 +189,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
     preset.write_text(SMALL.read_text() + "# my note\n")
     network, kubeconfig = deployed.network, deployed.options.kubeconfig
 
-    app, setup = build_wizard(kubeconfig, None, SPEED)
+    app, setup = build_wizard(WizardOptions(kubeconfig, speed=SPEED))
     async with run_app(app, (140, 45)) as pilot:
         ann = Operator(app, pilot)
         await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
@@ -258,7 +258,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
         finished = [event for event in events if event.type == "step-finished" and event.kind in ("address", "dns")]
         assert {event.outcome for event in finished} == {"ok"}
 
-        app, _ = build_wizard(kubeconfig, None, SPEED)
+        app, _ = build_wizard(WizardOptions(kubeconfig, speed=SPEED))
         async with run_app(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
             ann = Operator(app, pilot)
             await ann.wait_for_text("Your networks", network.name)

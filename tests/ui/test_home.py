@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli.setup import build_wizard
+from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
@@ -79,7 +79,7 @@ async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tm
 async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters():
     path = locations.state() / "drafts" / f"{start_answers().draft_id}.json"
     os.utime(path, (0, time.time() - 3.5 * 86400))
-    app, _ = build_wizard("~/absent", None, 1)
+    app, _ = build_wizard(WizardOptions("~/absent", speed=1))
     async with run_app(app, (80, 24)):
         assert "No kubeconfig was found at ~/absent." in read_screen(app)
         assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 3 · oslo" in read_screen(app)

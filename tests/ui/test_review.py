@@ -2,7 +2,7 @@
 
 import pytest
 
-from bevel_tui.cli.setup import build_wizard
+from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Hooks
@@ -149,7 +149,7 @@ async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard)
 @pytest.mark.usefixtures("sandbox_in_process")
 async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    app, setup = build_wizard(str(tmp_path / "no-kubeconfig"), None, 60)
+    app, setup = build_wizard(WizardOptions(str(tmp_path / "no-kubeconfig"), speed=60))
     async with run_app(app, (80, 24)) as pilot:
         user = DeployScreenUser(app, pilot)
         for key, text in (("enter", "2 of 3 selected"), ("space", "1 of 3 selected")):

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 from bevel_tui import api
 from bevel_tui.api import previews
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.masking.url_credentials import strip_credentials
 from bevel_tui.records.commands import spell_preset
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.display.state_labels import clean
@@ -571,6 +572,9 @@ class Setup:
             arguments.append("--local")
         elif self.kubeconfig:
             arguments += ["--kubeconfig", self.kubeconfig]
+        for name in ("charts", "gateway_charts"):
+            if source := self.run_settings.get(name):
+                arguments += [f"--{name.replace('_', '-')}", strip_credentials(source)]
         for name in consent:
             arguments += ["--allow-destructive", name]
         return " ".join(("bevel-tui deploy", spell_preset(str(self.default_path())), *map(quoted, arguments)))
