@@ -142,7 +142,7 @@ async def test_the_home_screen_names_the_values_to_enter_again(path, monkeypatch
 
 
 @pytest.mark.parametrize(
-    ("stored_step", "step"), [("gateway", "gateway"), ("organizations", "review"), ("services", "review")]
+    ("stored_step", "step"), [("gateway", "gateway"), ("domains", "names"), ("review", "names"), ("services", "names")]
 )
 async def test_a_draft_of_version_0_10_opens_as_a_closed_network(stored_step, step, monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("east"), ready_context("west")])

@@ -107,7 +107,7 @@ async def test_a_new_organization_gets_the_name_typed(press: Press, monkeypatch,
         app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
         await press(pilot, ("plus", *"acme"))
-        assert [setup.draft.get(("organizations", i, "name")) for i in range(3)] == ["supplychain", "carrier", "acme"]
+        assert [setup.draft.get(("organizations", i, "name")) for i in range(3)] == ["orga", "orgb", "acme"]
         assert isinstance(app.focused, Input)
         assert app.focused.value == "acme"
 

@@ -110,7 +110,7 @@ async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, 
     monkeypatch.setattr(api, "look", survey)
     async with run_app(app, (80, 24)) as pilot:
         await pilot.press("enter")
-        await wait_for_text(pilot, "Domain of rome")
+        await wait_for_text(pilot, "Who runs where?")
         may_respond.set()
         await press(pilot, "f12")
         assert "rome.example.test" in read_screen(app)

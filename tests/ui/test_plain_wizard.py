@@ -12,6 +12,8 @@ import pytest
 from bevel_tui import api
 from bevel_tui.interop.network_yaml.write import write_network_yaml
 from bevel_tui.network import load
+from bevel_tui.network.consortium.signatures import SigningKey
+from bevel_tui.operations.deploy.handoff.create_keys import OrganizationKey
 from bevel_tui.ui.wizard import plain_wizard as plain
 from bevel_tui.ui.wizard.menu_prompts import MenuPrompts
 from bevel_tui.ui.wizard.session import Setup
@@ -37,6 +39,8 @@ class Person:
 
     def write_line(self, text: str = "") -> None:
         self.heard.append(text)
+
+    write_unwrapped = write_line
 
     def choice(self, question: str, choices: Sequence[plain.Choice], default: str) -> str:
         answer = self._answer(question, default)
@@ -123,7 +127,7 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     assert setup.draft.evaluate().network is not None
 
 
-def test_the_defaults_take_five_questions(setup: Setup) -> None:
+def test_the_defaults_take_five_steps(setup: Setup) -> None:
     person = Person(
         ("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"), ("Who may", "token")
     )
@@ -132,9 +136,10 @@ def test_the_defaults_take_five_questions(setup: Setup) -> None:
         "Which clusters?",
         "Which ledger do you need?",
         "How do clients and other clusters reach the nodes?",
-        "Which hostnames should nodes use?",
-        "Domain of east",
-        "Domain of west-admin",
+        "Network name",
+        "Who creates the DNS records?",
+        *["Organization", "Cluster name", "Domain"] * 2,
+        "Another company's row (Enter for none)",
         "Who may connect from outside?",
     ]
 
@@ -147,9 +152,9 @@ def test_the_review_changes_the_database_a_name_and_the_channels(setup: Setup) -
         ("JSON queries", "leveldb"),
         ("next?", "details"),
         ("next?", "search"),
-        ("Search for", "carrier name"),
-        ("to change?", "carrier: Name"),
-        ("Name", "supplychain"),
+        ("Search for", "west2 name"),
+        ("to change?", "west2: Name"),
+        ("Name", "west"),
         ("Name", "bank"),
         *change("Channels"),
         ("Channels", "add"),
@@ -157,9 +162,9 @@ def test_the_review_changes_the_database_a_name_and_the_channels(setup: Setup) -
     )
     network = load.load(str(plain.run(setup, person, sandbox=True).path))
     assert network.platform.state_database == "leveldb"
-    assert [organization.name for organization in network.organizations] == ["supplychain", "bank"]
+    assert [organization.name for organization in network.organizations] == ["west", "bank"]
     assert [channel.name for channel in network.platform.channels] == ["allchannel", "claims"]
-    assert "Clusters  west-admin: context west-admin" in "\n".join(person.heard)
+    assert "west (founder) west-admin west-admin" in " ".join(" ".join(person.heard).split())
 
 
 @pytest.mark.parametrize("prompts", [plain.TerminalPrompts, MenuPrompts])
@@ -186,6 +191,43 @@ def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -
     assert outcome.way == "deploy" and outcome.path == Path("new/other.yaml") and not outcome.sandbox
     assert load.load("new/other.yaml").name == "other"
     assert (tmp_path / "mine.yaml").read_text() == "nonsense"
+
+
+@pytest.mark.parametrize("has_draft", [True, False])
+def test_a_member_and_a_founder_set_up_a_consortium(has_draft, setup: Setup, monkeypatch) -> None:
+    async def create_signing_keys(network, _change, _options):
+        names = [one.name for one in network.organizations if one.managed]
+        return [OrganizationKey(name, SigningKey.generate().public_keys[0], True, False) for name in names]
+
+    monkeypatch.setattr(api, "create_signing_keys", create_signing_keys)
+    member = Person(("want to do?", "join"), ("Which cluster", "west-admin"), ("Domain", "west.globex.org"))
+    plain.run(setup, member, sandbox=True)
+    (row,) = [line for line in member.heard if line.startswith("bevel-tui-row")]
+    founder = Person(
+        ("Which clusters", [CLUSTERS[0].context]),
+        ("Another company", row[:-3]),
+        ("Another company", row),
+        ("Domain", "east.acme.org"),
+        ("Repository", "git@git.acme.org:exchange.git"),
+        ("next?", "save"),
+    )
+    founders_copy = load.load(str(plain.run(Setup(), founder, sandbox=True).path))
+    if not has_draft:
+        setup.drafts.remove(setup.draft_id)
+    member = Person(
+        ("want to do?", "join"),
+        ("Where do you start", "file"),
+        ("Preset file or", "besu-network-for-members.yaml"),
+        ("Which organization", "west"),
+        ("Which context", "west-admin"),
+        ("Preset file", "own.yaml"),
+    )
+    own_copy = load.load(str(plain.run(Setup(), member, sandbox=True).path))
+    assert ("Which organization is yours?" in member.asked) != has_draft
+    assert [cluster.context for cluster in own_copy.clusters] == ["", "west-admin"]
+    assert [one.managed for one in own_copy.organizations] == [False, True]
+    assert own_copy.consortium == founders_copy.consortium
+    assert all(one.signing_key for one in own_copy.organizations)
 
 
 def test_a_network_yaml_is_imported(setup: Setup, tmp_path: Path) -> None:

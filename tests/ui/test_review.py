@@ -55,10 +55,10 @@ async def test_enter_accepts_every_page_and_all_fit(to_ledger, monkeypatch, tmp_
         await expect("platform")
         await press(pilot, *to_ledger, "enter")
         await expect("gateway")
-        await press(pilot, "enter", "enter")
-        await expect("domains")
+        await press(pilot, "enter", "enter", "enter", "enter")
+        await expect("names")
         await type_text(pilot, "east.acme.org")
-        await press(pilot, "enter", "enter", "enter")
+        await press(pilot, *["enter"] * 8)
         await expect("access")
         await press(pilot, "enter")
         await settle(pilot)
@@ -74,8 +74,8 @@ async def test_deploying_first_scrolls_through_the_permanent_values(wizard):
             screens.append(read_screen(app))
             await press(pilot, "ctrl+n")
             await settle(pilot)
-        assert isinstance(app.screen, Dialog) and "Kubernetes Secrets" not in screens[0]
-        for value in ("CouchDB", "supplychain, in east", "north.example.test", "Kubernetes Secrets"):
+        assert isinstance(app.screen, Dialog) and "north.example.test" not in screens[0]
+        for value in ("CouchDB", "east (founder)", "north.example.test", "Kubernetes Secrets"):
             assert value in "".join(screens)
 
 
@@ -99,18 +99,18 @@ async def test_the_rows_rename_an_organization_add_a_channel_and_choose_the_foun
     app, setup = wizard
     async with run_app(app, (80, 24)) as pilot:
         await open_review(pilot, setup)
-        await open_row(pilot, "organizations")
-        await press(pilot, "down", "enter")
+        await open_row(pilot, "names")
+        await press(pilot, "down", "down")
         await type_text(pilot, "bank")
         await press(pilot, "ctrl+n")
         await open_row(pilot, "channels")
         await press(pilot, "plus")
         await type_text(pilot, "claims")
         await press(pilot, "ctrl+n")
-        await open_row(pilot, "founder")
-        await press(pilot, "down", "enter")
+        await open_row(pilot, "nodes")
+        await press(pilot, "down", "shift+up", "ctrl+n")
         await settle(pilot)
-        assert_shows(pilot, "Founder bank, in west", "Channels allchannel, claims", "Ready to deploy")
+        assert_shows(pilot, "bank (founder) west", "Channels allchannel, claims", "Ready to deploy")
 
 
 async def test_escape_cancels_an_unfinished_edit(wizard):
@@ -131,7 +131,7 @@ async def test_names_that_change_behind_the_confirmation_are_not_deployed(wizard
     async with run_app(app, (80, 24)) as pilot:
         await open_review(pilot, setup)
         await press(pilot, "ctrl+n")
-        setup.record_survey_row(ready_context("east", simulated=True, organizations=("carrier",)))
+        setup.record_survey_row(ready_context("east", simulated=True, organizations=("west",)))
         await press(pilot, "y")
         assert (get_current_step(pilot), setup.hooks.deploy.calls) == ("review", [])
 

@@ -67,7 +67,7 @@ def opened(folder: Path, text: str = PRESET, setup: Setup | None = None) -> tupl
         (lambda draft: draft.set(("organizations", 0, "fabric", "peers"), 1), "peers: 2", "peers: 1"),
         (lambda draft: draft.set(("organizations", 1, "name"), "no"), "name: carrier", "name: 'no'"),
         (lambda draft: draft.remove_organization(1), "# joined in May\n- name: carrier\n  cluster: east\n", ""),
-        (Draft.add_organization, "\n# the zone", "- name: manufacturer\n  cluster: east\n\n# the zone"),
+        (Draft.add_organization, "\n# the zone", "- name: east\n  cluster: east\n\n# the zone"),
     ],
     ids=["nothing", "value", "default", "rename", "remove", "add"],
 )

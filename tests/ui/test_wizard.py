@@ -64,7 +64,7 @@ async def select_two_clusters(pilot: Pilot[Any]) -> None:
         # each change of the theme styles all open screens again, so one screen stands for those with its widgets
         pytest.param((80, 24), ("start", "clusters"), id="80x24"),
         pytest.param((120, 40), (), id="120x40"),
-        repeated((80, 24), ("domains-wrong", "review", "review-preset", "deploy-asks"), id="later-themes"),
+        repeated((80, 24), ("names-wrong", "review", "review-preset", "deploy-asks"), id="later-themes"),
     ],
 )
 async def test_every_screen_at_every_size(
@@ -96,13 +96,13 @@ async def test_every_screen_at_every_size(
         await press(pilot, "down", "enter")
         await seen("gateway")
         await press(pilot, "enter", "ctrl+n")
-        await seen("domains-wrong")
+        await seen("names-wrong")
         await type_text(pilot, "east.acme.org")
         await press(pilot, "ctrl+n")
         await seen("access")
         await press(pilot, "enter")
         await seen("review")
-        await open_row(pilot, "organizations")
+        await open_row(pilot, "nodes")
         await seen("organizations")
         await press(pilot, "escape")
         for number, view in (("1", "preset"), ("2", "plan")):
@@ -125,7 +125,7 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+e")  # name the second cluster
         await type_text(pilot, "west")
-        for section in ("platform", "gateway", "domains"):
+        for section in ("platform", "gateway", "names"):
             await press(pilot, "ctrl+n")  # next step
             assert get_current_step(pilot) == section
         app.screen.query_one("#field-clusters-1-domain").focus()
@@ -168,7 +168,7 @@ async def test_back_loses_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "ctrl+n", "down", "down", "space")
         assert get_current_step(pilot) == "access"
         before = setup.draft.document()
-        for section in ("domains", "gateway", "platform", "clusters"):
+        for section in ("names", "gateway", "platform", "clusters"):
             await press(pilot, "escape")
             assert get_current_step(pilot) == section
             assert setup.draft.document() == before
@@ -222,7 +222,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         before = domain.value
         domain.value = "a_b"
         await press(pilot, "ctrl+n")
-        assert get_current_step(pilot) == "domains" and app.focused is domain
+        assert get_current_step(pilot) == "names" and app.focused is domain
         assert_shows(pilot, "✗ must be a DNS name")
         domain.value = before
         await press(pilot, "ctrl+n", "enter")
@@ -256,13 +256,13 @@ async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.Monkey
         await select_two_clusters(pilot)
         await go_to_review(pilot)
         assert get_current_step(pilot) == "review"
-        assert_shows(pilot, "Some answers have errors", "Domain of east")
+        assert_shows(pilot, "Some answers have errors", "east: Domain")
         await press(pilot, "ctrl+n")
         assert get_current_step(pilot) == "review"
         await press(pilot, "ctrl+s")
         assert get_current_step(pilot) == "review"
         await press(pilot, "enter")
-        assert get_current_step(pilot) == "domains"
+        assert get_current_step(pilot) == "names"
         assert app.focused is not None and app.focused.id == "field-clusters-0-domain"
         await type_text(pilot, "east.acme.org")
         await press(pilot, "ctrl+n", "enter", "down", "enter")
@@ -276,9 +276,9 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         await select_two_clusters(pilot)
         setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
         await go_to_review(pilot)
-        await open_row(pilot, "organizations")
+        await open_row(pilot, "nodes")
         table = app.screen.query_one("#organizations", DataTable)
-        assert_shows(pilot, "supplychain (founder)", "carrier")
+        assert_shows(pilot, "orga (founder)", "orgb")
         await press(pilot, "plus")
         assert table.row_count == 3 and isinstance(app.focused, Input)
         await type_text(pilot, "bank")
@@ -289,7 +289,7 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         # the newcomer has changed no nodes of the others
         assert [setup.draft.get(("organizations", i, "besu", "validators")) for i in (1, 2)] == [2, 2]
         await press(pilot, "down", "minus")
-        assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "carrier"]
+        assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "orgb"]
         await press(pilot, "up", "minus", "minus")
         assert table.row_count == 1
         assert_shows(pilot, "at least one organization")
@@ -614,7 +614,7 @@ THREE_CLUSTERS = [ready_context(f"kind-{name}", simulated=True) for name in ("ea
     ("size", "verdict"),
     [
         ((80, 24), "✓ The ledger keeps running without any one cluster."),
-        pytest.param((140, 40), "✓ The ledger survives the loss of any one cluster.", marks=pytest.mark.repeated),
+        pytest.param((140, 40), "✓ The ledger keeps running without any one cluster.", marks=pytest.mark.repeated),
     ],
     ids=["80x24", "140x40"],
 )
@@ -637,7 +637,7 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
         assert_shows(pilot, "Losing east stops the ledger.")
         await press(pilot, "backspace", "ctrl+n")
         await settle(pilot)
-        assert_shows(pilot, verdict, "each keeps an orderer")
+        assert_shows(pilot, verdict, "Each organization must keep an orderer.")
 
 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:

@@ -46,6 +46,10 @@ ACCESS: YamlPath = (SWITCH, "reach")
 GATEWAY_CHOICE: YamlPath = (SWITCH, "gateway")
 #: Moves the organization with the given index to the front.
 FOUNDER_CHOICE: YamlPath = (SWITCH, "founder")
+#: Says who creates the DNS records. An answer is a `dns.mode`, or `BY_ADDRESS` for hostnames that need no records.
+RECORDS_CHOICE: YamlPath = (SWITCH, "records")
+BY_ADDRESS = "address"
+EXCHANGE_CHOICE: YamlPath = (SWITCH, "exchange")
 #: the fields in a ledger's settings that list organizations by name
 MEMBER_LISTS = ("participants", "organizations")
 #: switch -> its possible answers; the first is the default, which leaves the section out of the preset
@@ -57,6 +61,7 @@ SWITCHES: Mapping[str, tuple[str, ...]] = {
     "edge": ("install", "existing"),
     "scheme": ("public", "internal"),
     "names": ("domain", "address"),
+    "exchange": ("git", "folder", "none"),
     "monitoring": ("none", "prometheus"),
     "reach": tuple(access_answers.ACCESS_ANSWERS),
 }
@@ -64,6 +69,8 @@ SWITCHES: Mapping[str, tuple[str, ...]] = {
 _SECTIONS = {"keys": "vault", "images": "registry", "monitoring": "monitoring"}
 #: the switches for the fields of `charts`
 _CHART_SOURCES = {"charts": "ledger", "gateway-charts": "gateways"}
+#: the clusters' proposed names in drafts of version 0.12.0 and earlier, by which their organizations refer to them
+_EARLIER_CLUSTER_NAMES = {"sandbox-1": "east", "sandbox-2": "west", "sandbox-3": "north", "sandbox-4": "south"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +99,7 @@ class Draft:
     """The wizard's answers, keyed by their path in the preset.
 
     Paths that start with `SWITCH` are switches, which are answers that are not stored directly in the preset. The path
-    of a per-cluster switch ends with the cluster's index.
+    of a per-cluster switch ends with the cluster's index. A cluster without a context belongs to another operator.
     """
 
     def __init__(self) -> None:
@@ -106,6 +113,12 @@ class Draft:
         #: False if the answers came from a preset, whose network may be running and then keeps its values for omitted
         #: settings
         self.is_new = True
+        #: whether the answers only make a member's row, for a network that another company founds
+        self.is_joining = False
+        #: what a joining member's signing key was created for, which decides where it is stored
+        self.key_place: list[str] = []
+        #: whether to propose sample organizations, because a draft of version 0.12.0 or earlier may refer to them
+        self.has_sample_names = False
         #: the platform whose voters stay where a preset or an earlier version's draft has them, instead of being spread
         self.kept_layout: str | None = None
         #: the chain ID to propose for a new network
@@ -173,6 +186,9 @@ class Draft:
             "has_ranges": self._has_ranges,
             "loaded_reach": self.loaded_reach,
             "chain_id": self.chain_id,
+            "is_joining": self.is_joining,
+            "key_place": self.key_place,
+            "has_sample_names": self.has_sample_names,
         }
 
     def restore(self, exported: Mapping[str, Any]) -> None:
@@ -190,6 +206,12 @@ class Draft:
         self.loaded_reach = exported.get("loaded_reach", "" if self.is_new else access_answers.UNSTATED)
         if "loaded_reach" not in exported and not self.is_new and self.get(ACCESS) == "everyone":
             self.set(ACCESS, None)
+        self.is_joining = exported.get("is_joining", False)
+        self.key_place = list(exported.get("key_place", ()))
+        self.has_sample_names = exported.get("has_sample_names", True)
+        for entry in () if "has_sample_names" in exported else self._tree["clusters"]:
+            if entry.get("context") in _EARLIER_CLUSTER_NAMES:
+                entry.setdefault("name", _EARLIER_CLUSTER_NAMES[entry["context"]])
         # Drafts of version 0.8.0 and earlier have no such key, and do not store the nodes that were proposed.
         has_layout = not self.is_new or len(self.clusters) >= MIN_CLUSTERS
         self.kept_layout = exported.get("kept_layout", self.platform if has_layout else None)
@@ -219,7 +241,7 @@ class Draft:
         """
         organizations: list[dict[str, Any]] = self._tree["organizations"]
         if not organizations and self.clusters:
-            organizations.extend({} for _ in range(proposals.organization_count(len(self.clusters))))
+            organizations.extend({} for _ in range(self._count_proposed_organizations(len(self.contexts))))
         return organizations
 
     def get(self, path: YamlPath) -> Any:
@@ -230,6 +252,8 @@ class Draft:
             return "0"
         if path == ACCESS:
             return self.reach
+        if path == RECORDS_CHOICE:
+            return BY_ADDRESS if self.has_address_names else self.get(("dns", "mode")) or "manual"
         if path[0] == SWITCH:
             return self._switches.get(tuple(map(str, path[1:]))) or SWITCHES[str(path[1])][0]
         answer = self.find_answer(path)
@@ -270,12 +294,18 @@ class Draft:
         elif path == FOUNDER_CHOICE:
             index = int(str(value))
             self.move_organization(index, -index)
+        elif path == RECORDS_CHOICE:
+            self._choose_records(value)
         elif path[0] == SWITCH:
             self._switches[tuple(map(str, path[1:]))] = "" if value is None else str(value)
         elif path == ("platform", "type"):
             self._choose_platform(None if value is None else str(value))
         else:
             self._set_field(path, value)
+
+    def _choose_records(self, answer: object) -> None:
+        self.set((SWITCH, "names"), BY_ADDRESS if answer == BY_ADDRESS else "domain")
+        self.set(("dns", "mode"), None if answer == BY_ADDRESS else answer)
 
     def _choose_platform(self, name: str | None) -> None:
         previous = self.platform
@@ -347,7 +377,7 @@ class Draft:
         self.set(("gateway", "type"), name)
         if variant not in ("", "existing"):
             self.set(("gateway", "edition"), variant)
-        indexes = range(len(self.clusters))
+        indexes = self.own_indexes
         existing = (self.find_gateways(name) or indexes) if variant == "existing" else ()
         for index in indexes:
             self.set((SWITCH, "edge", index), "existing" if index in existing else "install")
@@ -378,7 +408,7 @@ class Draft:
     @property
     def is_on_this_machine(self) -> bool:
         """Whether all clusters are simulated, or will be created on this machine."""
-        rows = map(self.facts, range(len(self.clusters)))
+        rows = map(self.facts, self.own_indexes)
         return all(row and (row.simulated or row.is_planned) for row in rows)
 
     def record_survey_row(self, row: SurveyRow) -> None:
@@ -398,31 +428,86 @@ class Draft:
         self._cached_result = None
         self._residents.clear()
         self._resize_organizations(len(contexts))
-        previous_contexts = self.contexts
+        previous = self._tree["clusters"]
         cluster_switches = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
-        for entry in self._tree["clusters"]:
-            self._parked[entry["context"]] = entry
-        self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
+        self._parked |= {entry["context"]: entry for entry in previous if "context" in entry}
+        clusters = self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
+        for index, entry in enumerate(previous):
+            if "context" not in entry:
+                clusters.insert(len(clusters) if self.is_new else index, entry)
         for (name, position), answer in cluster_switches.items():  # move each switch to its cluster's new index
-            context = previous_contexts[int(position)]
-            if context in contexts:
-                self._switches[name, str(contexts.index(context))] = answer
+            if previous[int(position)] in clusters:
+                self._switches[name, str(clusters.index(previous[int(position)]))] = answer
         self._drop_unusable_gateway()
 
     def _resize_organizations(self, cluster_count: int) -> None:
         """Keep one organization per cluster, unless the user has chosen their number. No edited one is removed."""
-        organizations = self._tree["organizations"]
-        if not self.is_new or len(organizations) != proposals.organization_count(len(self.clusters)):
-            return
-        while organizations and not organizations[-1]:
-            organizations.pop()
-        while organizations and len(organizations) < proposals.organization_count(cluster_count):
-            organizations.append({})
+        if self._has_proposed_count():
+            self._fit_organizations(cluster_count)
+
+    def _has_proposed_count(self) -> bool:
+        count = sum(not proposals.is_pasted(entry) for entry in self._tree["organizations"])
+        return self.is_new and count == self._count_proposed_organizations(len(self.contexts))
+
+    def _count_proposed_organizations(self, cluster_count: int) -> int:
+        return proposals.organization_count(cluster_count, has_partners=self.is_joining or self.has_partners)
+
+    def _fit_organizations(self, cluster_count: int) -> None:
+        own = [entry for entry in self._tree["organizations"] if not proposals.is_pasted(entry)]
+        pasted = [entry for entry in self._tree["organizations"] if proposals.is_pasted(entry)]
+        while own and not own[-1]:
+            own.pop()
+        while (own or pasted) and len(own) < self._count_proposed_organizations(cluster_count):
+            own.append({})
+        self._tree["organizations"] = own + pasted
 
     @property
     def contexts(self) -> tuple[str, ...]:
         """The selected contexts."""
-        return tuple(str(cluster["context"]) for cluster in self.clusters)
+        return tuple(str(self.clusters[index]["context"]) for index in self.own_indexes)
+
+    @property
+    def own_indexes(self) -> list[int]:
+        """The indexes of the clusters that have a context."""
+        return [index for index, cluster in enumerate(self.clusters) if "context" in cluster]
+
+    # ------------------------------------------------------------ other companies
+
+    @property
+    def has_partners(self) -> bool:
+        """Whether other companies run organizations, and sign what they hand over."""
+        return any(map(proposals.is_pasted, self._tree["organizations"]))
+
+    def add_partner(self, cluster: Mapping[str, object], organization: Mapping[str, object]) -> None:
+        """Add another company's cluster and organization, which has a signing key."""
+        self._cached_result = None
+        organizations = [*self.organizations, {**organization, "cluster": cluster["name"], "managed": False}]
+        has_proposed_count = self._has_proposed_count()
+        self._tree["organizations"] = organizations
+        self._tree["clusters"].append(dict(cluster))
+        if has_proposed_count:
+            self._fit_organizations(len(self.contexts))
+        if self.has_address_names and self.is_new:  # the others need the hostnames before any gateway has an address
+            self.set(RECORDS_CHOICE, None)
+        self._drop_unusable_gateway()
+
+    def _remove_partner(self, index: int) -> None:
+        has_proposed_count = self._has_proposed_count()
+        home = self._tree["organizations"].pop(index)["cluster"]
+        if all(entry.get("cluster") != home for entry in self._tree["organizations"]):
+            self._remove_foreign_cluster(home)
+        if has_proposed_count:
+            self._fit_organizations(len(self.contexts))
+
+    def _remove_foreign_cluster(self, name: str) -> None:
+        for index, entry in enumerate(self.clusters):
+            if "context" not in entry and entry["name"] == name:
+                del self._tree["clusters"][index]
+                switches = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
+                for (switch, position), answer in switches.items():
+                    if int(position) != index:
+                        self._switches[switch, str(int(position) - (int(position) > index))] = answer
+                return
 
     # ------------------------------------------------------------ organizations
 
@@ -432,10 +517,23 @@ class Draft:
         self._tree["organizations"] = [*self.organizations, {}]
         return len(self._tree["organizations"]) - 1
 
+    def find_home(self, index: int) -> int | None:
+        """Return the index of an organization's cluster, even while two clusters have the same name."""
+        entry = self.organizations[index]
+        if "cluster" not in entry:
+            return proposals.propose_home(self, index)
+        for home, residents in self._residents.items():
+            if any(resident is entry for resident in residents):
+                return home
+        names = enumerate(self.list_names("clusters"))
+        return next((home for home, name in names if name == entry["cluster"] and home not in self._residents), None)
+
     def remove_organization(self, index: int) -> None:
         """Remove an organization, unless it is the only one."""
         self._cached_result = None
-        if len(self.organizations) > 1:
+        if proposals.is_pasted(self.organizations[index]):
+            self._remove_partner(index)
+        elif len(self.organizations) > 1:
             self._pin_names()
             del self._tree["organizations"][index]
 
@@ -500,6 +598,8 @@ class Draft:
                 tree.setdefault(section, {})
         preset["charts"] = self._charts(tree.pop("charts", {}))
         tree.pop("exposure", None)
+        if "consortium" in tree:
+            tree["consortium"] = self._consortium(tree["consortium"])
         preset["pods"] = _without_empty(tree.pop("pods", {}))
         for section in ("charts", "dns", "pods"):
             if not preset[section]:
@@ -561,11 +661,11 @@ class Draft:
             self.set(RANGES_PATH, None)
 
     def _propose_ranges(self) -> list[str] | None:
-        if self.gateway == "none" or not (self.has_chosen_access and self.clusters and self.is_on_this_machine):
+        if self.gateway == "none" or not (self.has_chosen_access and self.contexts and self.is_on_this_machine):
             return None
         if self.reach == "everyone" or not (self.reach == "ranges" or self.needs_ranges):
             return None
-        row = self.facts(0)
+        row = self.facts(self.own_indexes[0])
         return list(SANDBOX_RANGES if row and row.simulated else LOCAL_RANGES)
 
     def _platform_settings(self) -> dict[str, object]:
@@ -594,6 +694,8 @@ class Draft:
         return _without_empty({"name": self.get((*root, "name")), **entry})
 
     def _cluster(self, index: int, entry: dict[str, Any]) -> dict[str, object]:
+        if "context" not in entry:  # its settings are up to its operator
+            return entry
         entry["name"] = self.get(("clusters", index, "name"))
         for key in ("provider",) if self.gateway == "none" else ("provider", "domain"):
             entry[key] = self.get(("clusters", index, key))
@@ -642,6 +744,8 @@ class Draft:
         for key in ("name", "cluster"):
             entry[key] = self.get(("organizations", index, key))
         entry.pop(proposals.SHOWN_NODES, None)
+        if self.is_new and not self.has_partners:
+            entry.pop("signing_key", None)
         roles_key = role_field(self.platform)
         for other_key in dict.fromkeys(record.roles_field for record in PLATFORMS.values()):
             if other_key != roles_key:
@@ -669,6 +773,18 @@ class Draft:
         cluster_modes = [self.get(("clusters", i, "dns")) or network for i in range(len(self.clusters))]
         return frozenset([*cluster_modes] or [network])
 
+    def _consortium(self, entry: dict[str, Any]) -> dict[str, object]:
+        """Return the section with the chosen kind of exchange. A new network has none once its last partner is removed."""
+        if self.is_new and not self.has_partners:
+            return {}
+        kind = self.get(EXCHANGE_CHOICE)
+        answers = entry.pop("exchange", {})
+        if kind in answers:
+            entry["exchange"] = {
+                key: answers[key] for key in answers if key == kind or (key, kind) == ("branch", "git")
+            }
+        return entry
+
     def _charts(self, entry: dict[str, Any]) -> dict[str, object]:
         chart_sources: dict[str, object] = {}
         for switch, key in _CHART_SOURCES.items():
@@ -681,12 +797,24 @@ class Draft:
         """Validate the answers. The result is cached until an answer changes."""
         if self._cached_result is None:
             network, problems = validate_data(self.document())
-            if network is not None:
+            if network is not None and not self.is_joining:
                 problems += self._check_access(network)
+            problems += self._check_exchange()
             if any(p.severity == "error" for p in problems):
                 network = None
             self._cached_result = ValidationResult(network, tuple(problems))
         return self._cached_result
+
+    def _check_exchange(self) -> Iterator[PresetProblem]:
+        kind = self.get(EXCHANGE_CHOICE)
+        if not (self.has_partners and self.find_answer(("consortium", "id"))) or kind == "none":
+            return
+        path = ("consortium", "exchange", kind)
+        location = self.find_answer(path)
+        if location is None:
+            yield error("exchange-missing", path, "needs a place that all operators can read and write")
+        elif ":" not in location and not location.startswith(("/", "~")):
+            yield error("exchange-missing", path, "must be a URL or an absolute path, so that it works in any folder")
 
     def _check_access(self, network: Network) -> Iterator[PresetProblem]:
         """Report an answer that promises a closed network, if the other answers leave it open."""
@@ -737,6 +865,9 @@ def _read_switches(network: Network) -> dict[tuple[str, ...], str]:
         source = getattr(network.charts, key)
         if source is not None:
             switches[name,] = next(kind for kind in SWITCHES[name][1:] if getattr(source, kind) is not None)
+    if network.consortium is not None:
+        exchange = network.consortium.exchange
+        switches["exchange",] = "none" if exchange is None else "git" if exchange.git else "folder"
     for i, cluster in enumerate(network.clusters):
         if cluster.existing_gateway is not None:
             switches["edge", str(i)] = "existing"

@@ -6,7 +6,15 @@ from dataclasses import replace
 
 from bevel_tui.network.wizard import choices
 from bevel_tui.network.wizard.access_answers import list_access_answers, list_pod_answers
-from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft
+from bevel_tui.network.wizard.answers import (
+    ACCESS,
+    BY_ADDRESS,
+    FOUNDER_CHOICE,
+    GATEWAY_CHOICE,
+    RECORDS_CHOICE,
+    SWITCH,
+    Draft,
+)
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import Label, explain_term, find_label, read_review_texts
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
@@ -87,7 +95,7 @@ def _describe_existing_gateway(draft: Draft, kind: str) -> Label:
     clusters = draft.list_names("clusters")
     places = [f"{gateway.namespace}/{gateway.service} in {clusters[index]}" for index, gateway in gateways.items()]
     details = clean(f"Uses {join_names(places, most=3)}.")
-    if len(gateways) < len(clusters):
+    if len(gateways) < len(draft.contexts):
         details += " The other clusters get a new one." if is_installable else " The other clusters need one too."
     return label._replace(
         help=f"Found in {join_names([clusters[index] for index in gateways], most=3)}", details=details
@@ -110,6 +118,15 @@ def offer_access(draft: Draft) -> Field:
     consequence = read_review_texts().text("open_access", draft.platform) or labels["everyone"].help
     labels["everyone"] = labels["everyone"]._replace(help=consequence)
     return _build_choice(ACCESS, "Access", labels, {})
+
+
+def offer_records(draft: Draft) -> Field:
+    """Return the choice of who creates the DNS records. A consortium must agree on its hostnames in advance."""
+    answers = list(field(("dns", "mode")).choices)
+    if draft.has_address_names or not (draft.is_joining or draft.has_partners):
+        answers.append(BY_ADDRESS)
+    labels = {answer: find_label(RECORDS_CHOICE, answer) for answer in answers}
+    return _build_choice(RECORDS_CHOICE, "DNS records", labels, {})
 
 
 def offer_founders(draft: Draft) -> Field:

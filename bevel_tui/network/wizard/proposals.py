@@ -44,14 +44,22 @@ PROVIDERS: Mapping[str, str] = {
 
 _LOCAL_PROVIDERS = ("kind", "minikube", "k3s")
 
-#: friendly names for the numbered simulated clusters
-_SIMULATED_CLUSTERS = {1: "east", 2: "west", 3: "north", 4: "south"}
+#: The contexts that the wizard makes up for a trial. They say nothing about the user, so they get sample organizations.
+_TRIAL_CONTEXT = re.compile(r"(bevel|local)-(east|west|north)")
+#: the words in a context that describe the cluster rather than its owner
+_CLUSTER_WORDS = frozenset(
+    ("admin", "aks", "cluster", "context", "dev", "eks", "gke", "k8s", "prod", "production", "staging", "test")
+)
+#: leaves room in the releases and hostnames that contain an organization's name
+_MAX_ORGANIZATION_LENGTH = 16
 
 
 class Answers(Protocol):
     """The part of `answers.Draft` that proposals depend on."""
 
     is_new: bool
+    is_joining: bool
+    has_sample_names: bool
     kept_layout: str | None
     chain_id: int | None
 
@@ -65,6 +73,8 @@ class Answers(Protocol):
     def clusters(self) -> Sequence[Mapping[str, object]]: ...
     @property
     def organizations(self) -> Sequence[Mapping[str, object]]: ...
+    @property
+    def own_indexes(self) -> Sequence[int]: ...
     def get(self, path: YamlPath) -> Any: ...
     def find_answer(self, path: YamlPath) -> Any: ...
     def facts(self, index: int) -> SurveyRow | None: ...
@@ -72,7 +82,7 @@ class Answers(Protocol):
 
 
 def organization_name(platform: str, index: int, taken: Iterable[str] = ()) -> str:
-    """Propose an unused name for the organization at `index`."""
+    """Propose an unused sample name for the organization at `index`."""
     usual_names = tuple(registry.platform(platform).proposed_organizations) or _FALLBACK_NAMES
     used = set(taken)
     numbered = (f"member{n}" for n in range(index + 1, index + 200))
@@ -82,21 +92,43 @@ def organization_name(platform: str, index: int, taken: Iterable[str] = ()) -> s
     return f"member{index}"
 
 
-def organization_count(clusters: int) -> int:
-    """Propose the number of organizations: one per cluster, but at least two."""
-    return max(2, clusters)
+def derive_organization_name(context: str, taken: Iterable[str] = ()) -> str:
+    """Derive an unused name for an organization from its cluster's context, such as ``acme`` from ``acme-prod``."""
+    words = [word for word in cluster_name(context).split("-") if word not in _CLUSTER_WORDS]
+    name = "".join(words)  # Fabric allows only letters and digits
+    if not re.match(r"[a-z]\d*[a-z]", name):  # Corda needs two letters
+        name = f"org{name}"
+    name = name[:_MAX_ORGANIZATION_LENGTH]
+    used = set(taken)
+    candidates = (name, *(f"{name}{number}" for number in range(2, len(used) + 2)))
+    return next(candidate for candidate in candidates if candidate not in used)
+
+
+def organization_count(clusters: int, *, has_partners: bool = False) -> int:
+    """Propose the number of the user's organizations: one per cluster, and at least two unless others take part."""
+    return max(1 if has_partners else 2, clusters)
+
+
+def is_pasted(organization: Mapping[str, object]) -> bool:
+    """Return whether an organization's answers describe another company of a consortium."""
+    return organization.get("managed") is False and "signing_key" in organization
+
+
+def propose_home(draft: Answers, index: int) -> int | None:
+    """Return the index of the user's cluster that the organization at `index` is proposed to run in."""
+    position = sum(not is_pasted(entry) for entry in draft.organizations[:index])
+    own_indexes = draft.own_indexes
+    return own_indexes[position % len(own_indexes)] if own_indexes else None
 
 
 def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
     """Derive a short cluster name from the last part of an EKS ARN, or of a GKE, kind or sandbox context."""
     text = context.rpartition("/")[2].lower()
-    simulated = re.fullmatch(r"sandbox-(\d+)", text)
-    if simulated:
-        text = _SIMULATED_CLUSTERS.get(int(simulated[1]), f"cluster-{simulated[1]}")
     if text.startswith("gke_"):
         text = text.rpartition("_")[2]
     for prefix in ("kind-", "k3d-", "admin@", "kubernetes-admin@", "bevel-", "sandbox-", "local-"):
-        text = text.removeprefix(prefix)
+        if not text.removeprefix(prefix).isdecimal():
+            text = text.removeprefix(prefix)
     return free_name(simplify_name(text) or "cluster", taken)
 
 
@@ -111,10 +143,20 @@ def _propose_domain(draft: Answers, index: int) -> str | None:
     number = _choose_network_number(draft)
     if row and (row.simulated or row.is_planned):
         return f"{name}{number if number > 1 else ''}.example.test"
-    for other, cluster in enumerate(draft.clusters):
-        first, _, parent_domain = str(cluster.get("domain", "")).partition(".")
+    for other in draft.own_indexes:
+        first, _, parent_domain = str(draft.clusters[other].get("domain", "")).partition(".")
         if "." in parent_domain and first == draft.get(("clusters", other, "name")):
             return f"{name}.{parent_domain}"
+        if "." in parent_domain and first == _name_resident(draft, other):
+            return f"{_name_resident(draft, index) or name}.{parent_domain}"
+    return None
+
+
+def _name_resident(draft: Answers, index: int) -> str | None:
+    """Return the name of the first organization in the cluster at `index`."""
+    for number in range(len(draft.organizations)):
+        if draft.get(("organizations", number, "cluster")) == draft.get(("clusters", index, "name")):
+            return str(draft.get(("organizations", number, "name")))
     return None
 
 
@@ -126,7 +168,7 @@ def propose_gateway(draft: Answers) -> str:
     routes for transaction managers.
     """
     record = registry.platform(draft.platform)
-    if len(draft.clusters) < 2 and not record.nodes_by_address:
+    if len(draft.clusters) < 2 and not (record.nodes_by_address or draft.is_joining):
         return "none"
     has_manager = draft.find_answer(("platform", "transaction_manager")) not in (None, "none")
     return record.gateway if has_manager else record.list_gateways()[0]
@@ -166,16 +208,19 @@ def propose_voters(draft: Answers) -> list[dict[str, int]]:
     if draft.kept_layout == draft.platform or not draft.clusters:
         return []
     names = _name_clusters(draft)
-    homes = [str(entry.get("cluster") or names[i % len(names)]) for i, entry in enumerate(draft.organizations)]
+    homes = [
+        str(entry.get("cluster") or names[propose_home(draft, i) or 0]) for i, entry in enumerate(draft.organizations)
+    ]
     return spread_voters(draft.platform, homes)
 
 
 def _name_clusters(draft: Answers) -> list[str]:
     """Return the chosen or proposed name of each cluster."""
     names: list[str] = []
+    foreign_names = [str(entry.get("name")) for entry in draft.clusters if "context" not in entry]
     for entry in draft.clusters:
         name = entry.get("name")
-        names.append(cluster_name(str(entry.get("context", "")), names) if name is None else str(name))
+        names.append(cluster_name(str(entry.get("context", "")), names + foreign_names) if name is None else str(name))
     return names
 
 
@@ -239,7 +284,7 @@ def _propose_existing_gateway(draft: Answers, index: int, key: str) -> object:
 
 
 def _list_facts(draft: Answers) -> list[SurveyRow | None]:
-    return [draft.facts(i) for i in range(len(draft.clusters))]
+    return [draft.facts(i) for i in draft.own_indexes]
 
 
 def _has_external_dns(draft: Answers) -> bool:
@@ -277,10 +322,9 @@ def _build_stub_network(draft: Answers) -> Network:
 def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     if index >= len(draft.clusters):
         return None
-    entry = draft.clusters[index]
     row = draft.facts(index)
     if key == "name":
-        return cluster_name(str(entry.get("context", "")), _name_clusters(draft)[:index])
+        return _name_clusters(draft)[index]
     if key == "domain":
         return _propose_domain(draft, index)
     if key == "provider":
@@ -294,15 +338,23 @@ def _propose_organization_name(draft: Answers, index: int) -> str:
     taken = [name for row in _list_facts(draft) if row for name in row.organizations]
     for earlier in range(index):
         name = draft.find_answer(("organizations", earlier, "name"))
-        taken.append(organization_name(draft.platform, earlier, taken) if name is None else name)
-    return organization_name(draft.platform, index, taken)
+        taken.append(_choose_organization_name(draft, earlier, taken) if name is None else name)
+    return _choose_organization_name(draft, index, taken)
+
+
+def _choose_organization_name(draft: Answers, index: int, taken: Sequence[str]) -> str:
+    home = propose_home(draft, index)
+    context = "" if home is None else str(draft.clusters[home]["context"])
+    if draft.has_sample_names or not context or _TRIAL_CONTEXT.fullmatch(context):
+        return organization_name(draft.platform, index, taken)
+    return derive_organization_name(context, taken)
 
 
 def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     if key == "name" and index < len(draft.organizations):
         return _propose_organization_name(draft, index)
     if key == "cluster" and draft.clusters:
-        return draft.get(("clusters", index % len(draft.clusters), "name"))
+        return draft.get(("clusters", propose_home(draft, index) or 0, "name"))
     return None
 
 

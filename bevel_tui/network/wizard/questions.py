@@ -13,9 +13,18 @@ from functools import partial
 from bevel_tui.network import schema
 from bevel_tui.network.needed_ranges import RANGES_PATH
 from bevel_tui.network.wizard import offers, tables
-from bevel_tui.network.wizard.answers import GATEWAY_CHOICE, MEMBER_LISTS, SWITCH, SWITCHES, Draft, place
+from bevel_tui.network.wizard.answers import (
+    EXCHANGE_CHOICE,
+    GATEWAY_CHOICE,
+    MEMBER_LISTS,
+    SWITCH,
+    SWITCHES,
+    Draft,
+    place,
+)
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import find_question
+from bevel_tui.network.wizard.name_rows import list_name_rows
 from bevel_tui.network.wizard.proposals import list_unused_settings, role_field
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.platforms.registry import platform as record_of
@@ -85,13 +94,14 @@ def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
 def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the name and storage of each selected cluster."""
     groups = []
-    for i, name in enumerate(draft.list_names("clusters")):
+    names = draft.list_names("clusters")
+    for i, context in zip(draft.own_indexes, draft.contexts, strict=True):
         asked = (
             replace(field(("clusters", i, "name"), advanced=True), label="Name in the network"),
             field(("clusters", i, "provider"), advanced=True),
             field(("clusters", i, "storage", "class"), advanced=True),
         )
-        groups.append(FieldGroup(name, asked, f"context {draft.contexts[i]}", i))
+        groups.append(FieldGroup(names[i], asked, f"context {context}", i))
     return tuple(groups)
 
 
@@ -105,6 +115,8 @@ _EXAMPLES = {"genesis": "path/to/genesis.json", "external_nodes": "enode://KEY@h
 
 def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the ledger and its settings."""
+    if draft.is_joining:  # the founder chooses the settings
+        return (FieldGroup("", (offers.offer_ledgers(),)),)
     record = record_of(draft.platform)
     skipped = ("type", *record.settings_not_asked, *list_unused_settings(draft))
     names = [name for name in schema.list_settings(draft.platform) if name not in skipped]
@@ -129,10 +141,11 @@ def _ask_for_setting(draft: Draft, name: str) -> Field:
 
 def _group_by_cluster(draft: Draft, ask: Callable[[Draft, int], Iterable[Field]]) -> tuple[FieldGroup, ...]:
     groups = []
-    for index, name in enumerate(draft.list_names("clusters")):
-        fields = tuple(replace(asked, cluster=name) for asked in ask(draft, index))
+    names = draft.list_names("clusters")
+    for index, context in zip(draft.own_indexes, draft.contexts, strict=True):
+        fields = tuple(replace(asked, cluster=names[index]) for asked in ask(draft, index))
         if fields:
-            groups.append(FieldGroup(name, fields, f"context {draft.contexts[index]}", index))
+            groups.append(FieldGroup(names[index], fields, f"context {context}", index))
     return tuple(groups)
 
 
@@ -154,15 +167,45 @@ def _ask_for_existing_gateway(draft: Draft, index: int) -> Iterator[Field]:
         yield field(("clusters", index, "existing_gateway", key), advanced=is_found or key == "ingress_class")
 
 
-def _ask_for_domains(draft: Draft) -> Iterator[Field]:
+def names(draft: Draft) -> tuple[FieldGroup, ...]:
+    """Return the questions about who runs where. Those of a table row have its cluster's `index`.
+
+    The DNS records come before the rows, because their answer decides whether the clusters need domains.
+    """
+    groups = [
+        FieldGroup("", (field(("name",)),) if draft.is_new else ()),
+        FieldGroup("", tuple(_ask_for_records(draft))),
+    ]
+    cluster_names = draft.list_names("clusters")
+    for row in list_name_rows(draft):
+        if row.context:
+            title = cluster_names[row.cluster_index]
+            groups.append(FieldGroup(title, row.fields, f"context {row.context}", row.cluster_index))
+    return tuple(groups)
+
+
+def _ask_for_records(draft: Draft) -> Iterator[Field]:
     if draft.gateway == "none" or draft.by_address:
         return
-    yield _new_switch("names", "Hostnames")
+    yield offers.offer_records(draft)
     if draft.has_address_names:
         yield field(("dns", "service"), advanced=True)
+    else:
+        yield from _ask_for_name_server(draft)
+
+
+def _ask_for_exchange(draft: Draft) -> Iterator[Field]:
+    if not (draft.has_partners and draft.find_answer(("consortium", "id"))):
         return
-    for i, name in enumerate(draft.list_names("clusters")):
-        yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}", example=f"{name}.example.com")
+    yield _new_switch("exchange", "Exchange")
+    kind = draft.get(EXCHANGE_CHOICE)
+    if kind == "git":
+        yield replace(
+            field(("consortium", "exchange", "git")), label="Repository", example="git@host:trade/exchange.git"
+        )
+        yield field(("consortium", "exchange", "branch"), advanced=True)
+    elif kind == "folder":
+        yield replace(field(("consortium", "exchange", "folder")), example="/mnt/trade")
 
 
 def _ask_for_ingress(draft: Draft, index: int) -> Iterator[Field]:
@@ -279,13 +322,18 @@ def _ask_for_dns(draft: Draft) -> Iterator[Field]:
     if draft.gateway == "none" or draft.by_address or draft.has_address_names:
         return
     yield field(("dns", "mode"))
+    yield from _ask_for_name_server(draft)
+    yield from (field(("dns", key), advanced=True) for key in ("resolvers", "ttl"))
+    if len(draft.contexts) > 1:
+        names = draft.list_names("clusters")
+        for i in draft.own_indexes:
+            yield replace(field(("clusters", i, "dns"), advanced=True), label=f"DNS of {names[i]}")
+
+
+def _ask_for_name_server(draft: Draft) -> Iterator[Field]:
     if "rfc2136" in draft.dns_modes():
         yield from (field(("dns", "rfc2136", key)) for key in ("server", "key_name", "key"))
         yield field(("dns", "rfc2136", "key_algorithm"), advanced=True)
-    yield from (field(("dns", key), advanced=True) for key in ("resolvers", "ttl"))
-    if len(draft.clusters) > 1:
-        for i, name in enumerate(draft.list_names("clusters")):
-            yield replace(field(("clusters", i, "dns"), advanced=True), label=f"DNS of {name}")
 
 
 def _ask_for_keys(draft: Draft) -> Iterator[Field]:
@@ -327,7 +375,8 @@ _SECTIONS = (
     Section("platform", "Ledger", "The ledger's version and rules.", platform),
     Section("gateway", "Gateway", "The ingress controller in each cluster.", gateway),
     Section("addresses", "Addresses", "Load balancers, node ports, and public addresses behind NAT.", partial(_group_by_cluster, ask=_ask_for_ingress)),
-    Section("domains", "Domains", "The nodes' hostnames, which the ledger stores.", _group(_ask_for_domains)),
+    Section("names", "Names", "Who runs where, and who creates the DNS records.", names),
+    Section("exchange", "Exchange", "Where the operators exchange their signed bundles.", _group(_ask_for_exchange), ("consortium",)),
     Section("access", "Access", "Who may connect to the nodes.", _group(_ask_for_access), ("exposure",)),
     Section("name", "Name", "The network's name.", _group(lambda _: [field(("name",))])),
     Section("organizations", "Organizations", "Organizations and their nodes", organizations),
@@ -340,23 +389,30 @@ _SECTIONS = (
     Section("placement", "Scheduling", "The Kubernetes nodes that may run the pods.", _group(lambda _: [field(("placement", "node_selector"))])),
     Section("charts", "Charts", "Where the Helm charts come from.", _group(_ask_for_charts)),
     Section("probe", "Checks", "The pod that tests the links from each cluster.", _group(_ask_for_checks)),
+    Section("row", "Your row", "Create your signing key, and send your row to the founder.", lambda _: ()),
     Section("review", "Review", "Review your answers, then deploy.", lambda _: ()),
 )  # fmt: skip
 SECTIONS = {section.id: section for section in _SECTIONS}
 
 
 def list_steps(draft: Draft) -> list[Section]:
-    """Return the pages that a new network goes through, ending with the review.
+    """Return the pages that a new network goes through, ending with the review, or with a joining member's row.
 
-    A cluster without load balancers adds a page, and a network without a gateway needs fewer.
+    A cluster without load balancers adds a page, and so do other companies. A network without a gateway needs fewer.
     """
-    names = ["clusters", "platform", "gateway"]
+    if draft.is_joining:
+        return [SECTIONS[name] for name in ("clusters", "platform", "names", "row")]
+    ids = ["clusters", "platform", "gateway"]
     if any(
         asked.path[-1] == "gateway_service" and not asked.advanced for asked in SECTIONS["addresses"].list_fields(draft)
     ):
-        names.append("addresses")
-    names += [name for name in ("domains", "access") if SECTIONS[name].list_fields(draft) or not draft.clusters]
-    return [SECTIONS[name] for name in (*names, "review")]
+        ids.append("addresses")
+    ids.append("names")
+    if SECTIONS["exchange"].list_fields(draft):
+        ids.append("exchange")
+    if SECTIONS["access"].list_fields(draft) or not draft.clusters:
+        ids.append("access")
+    return [SECTIONS[name] for name in (*ids, "review")]
 
 
 def find_next_step(draft: Draft, section_id: str) -> Section:
@@ -375,7 +431,9 @@ def unasked(draft: Draft) -> tuple[str, ...]:
         for path in _list_unasked_paths(draft.document(), (), asked_paths)
         # the wizard asks about the gateway and DNS only when they are relevant
         if path[0] not in ("apiVersion", "kind", "defaults", "access", "gateway", "dns")
-        and path[-1] not in ("context", "kubeconfig", "service_names")
+        and path[-1] not in ("context", "kubeconfig", "service_names", "signing_key")
+        and path != ("consortium", "id")
+        and not (path[0] == "clusters" and path[1:] and path[1] not in draft.own_indexes)
         and path != ("exposure", "rpc")  # covered by the `reach` switch
     )
     return tuple(dict.fromkeys(unasked_parts))
@@ -401,7 +459,7 @@ def section_of(problem: PresetProblem, draft: Draft) -> Section:
     """
     path = place(problem)
     if problem.code == "domain-missing":
-        return SECTIONS["domains"]
+        return SECTIONS["names"]
     for section in _SECTIONS:
         if any(asked.path == path[: len(asked.path)] for asked in section.list_fields(draft)):
             return section

@@ -13,7 +13,7 @@ from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft
+from bevel_tui.network.wizard.answers import FOUNDER_CHOICE, GATEWAY_CHOICE, RECORDS_CHOICE, SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -26,8 +26,8 @@ _FIXED_CHOICES: dict[YamlPath, str] = {
     ("platform", "type"): "a different ledger requires a new network",
     FOUNDER_CHOICE: "the founder can't leave the network",
     (SWITCH, "keys"): "bevel-tui can't move keys to or from Vault",
-    (SWITCH, "names"): "the nodes know each other by their addresses",
 }
+_KNOWN_ADDRESSES = "the nodes know each other by their addresses"
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,8 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
     """Return all settings, using keys that stay stable when other organizations are added or removed."""
     settings = {}
     paths = set()
-    for section in questions.SECTIONS.values():
+    # The Names step repeats some fields of other pages, where they have their owners' names.
+    for section in sorted(questions.SECTIONS.values(), key=lambda section: section.id == "names"):
         for group in section.groups(draft):
             for field in (field for field in group.fields if field.path not in paths):
                 key = (
@@ -139,7 +140,9 @@ def find_lock(running: Draft, field: Field) -> str:
     if path in _FIXED_CHOICES:
         return _FIXED_CHOICES[path]
     if path[-1] in ("domain", "public_ip") or (path == GATEWAY_CHOICE and running.gateway == "none"):
-        return _FIXED_CHOICES[SWITCH, "names"]
+        return _KNOWN_ADDRESSES
+    if path == RECORDS_CHOICE and running.has_address_names:
+        return _KNOWN_ADDRESSES
     # only the clusters can show whether another organization is in the genesis, and which versions have opened the data
     is_after_first = path[0] in ("organizations", "clusters") and path[1] != 0
     if network is None or is_after_first or str(path[-1]).endswith("version"):

@@ -241,19 +241,20 @@ class FieldRow(Widget):
             return
         self._shown_feedback = (first_problem, note, self._choice_help)
         if first_problem is not None:
-            self._show_message(draw_field_problem(first_problem))
+            self.show_message(draw_field_problem(first_problem))
         elif note is not None:
             state, note_text = note
-            self._show_message(Content.styled(f"{glyph(state)} {note_text}", theme_style(style(state))))
+            self.show_message(Content.styled(f"{glyph(state)} {note_text}", theme_style(style(state))))
         elif self._choice_help:
-            self._show_message(Content.styled(self._choice_help, "$text-muted"))
+            self.show_message(Content.styled(self._choice_help, "$text-muted"))
         elif self._problem is not None:
             self._problem.display = False
         is_wrong = first_problem is not None and first_problem.severity == "error"
         self.set_class(is_wrong, "-wrong", update=self.is_attached)
         self.refresh()
 
-    def _show_message(self, content: Content) -> None:
+    def show_message(self, content: Content) -> None:
+        """Show a problem or note below the control."""
         if self._problem is None:
             self._problem = Static(content, classes="problem")
             if self.is_mounted:

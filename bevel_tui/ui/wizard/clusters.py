@@ -110,9 +110,9 @@ class ClustersScreen(StepScreen):
         self._switching = asyncio.Lock()
 
     def _list_sources(self) -> list[str]:
-        """Return the available cluster sources. There are none for a deployed network, because it cannot be moved."""
+        """Return the available cluster sources. There are none for a deployed network or a consortium, which cannot be moved."""
         hooks = self.setup.hooks
-        if self.draft.find_answer(("name",)) in self.setup.deployed:
+        if self.draft.find_answer(("name",)) in self.setup.deployed or self.draft.is_joining or self.draft.has_partners:
             return []
         return ["own", *(["local"] if hooks.deploy else []), *(["simulated"] if hooks.sandbox else [])]
 
@@ -125,7 +125,10 @@ class ClustersScreen(StepScreen):
             )
         with Vertical(id="split"):
             yield with_help(
-                ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
+                ContextTable(
+                    id="contexts",
+                    title=Content.styled(_JOINING if self.draft.is_joining else self.section.sentence, "bold"),
+                ),
                 "\n\nSelect clusters with Space, then press Enter. The first one hosts the founder.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
@@ -155,7 +158,8 @@ class ClustersScreen(StepScreen):
         self._unreachable = self._find_dead_contexts()
         self._fill_table(self._choose_columns())
         if self.draft.contexts:
-            self.select_entry(self._focus if self._focus is not None and len(self._focus) > 1 else ("clusters", 0))
+            first = ("clusters", self.draft.own_indexes[0])
+            self.select_entry(self._focus if self._focus is not None and len(self._focus) > 1 else first)
         if not self.table.row_count:
             self.query_one("#side").border_title = None
             self.query_one("#about", Static).update(empty_message)
@@ -170,10 +174,10 @@ class ClustersScreen(StepScreen):
 
     def select_entry(self, root: YamlPath) -> None:
         """Move the cursor to the context of the cluster at the preset path `root`."""
-        context = self.draft.contexts[int(root[1])]
+        context = self.draft.clusters[int(root[1])].get("context")
         order = self._list_visible_contexts()
         if context in order:
-            self.table.move_cursor(row=order.index(context))
+            self.table.move_cursor(row=order.index(str(context)))
 
     def _fill_table(self, columns: dict[str, int]) -> None:
         table = self.table
@@ -326,7 +330,7 @@ class ClustersScreen(StepScreen):
 
     async def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
         """Go to the next step, or select the cluster under the cursor if none is selected yet."""
-        if self.draft.clusters:
+        if self.draft.contexts:
             self.action_next()
         else:
             await self.action_use()
@@ -398,7 +402,7 @@ class ClustersScreen(StepScreen):
                 return
             if row.state == "dead":
                 self.notify(f"{current} is selected, but it must be reachable when you deploy.", severity="warning")
-            picked.append(current)
+            picked = [current] if self.draft.is_joining else [*picked, current]
         self.draft.pick(picked)
         await self.answered(())
 
@@ -429,7 +433,7 @@ class ClustersScreen(StepScreen):
         """Return an error message unless at least one cluster is selected and all selected clusters are valid."""
         if self._switching.locked():
             return "The simulated clusters are still starting."
-        if not self.draft.clusters:
+        if not self.draft.contexts:
             return _NONE_SELECTED if self.table.row_count else _NO_CONTEXTS
         message = super().find_error()
         if message:
@@ -440,7 +444,7 @@ class ClustersScreen(StepScreen):
         """Move the cursor to the first cluster with an error, so that the invalid field is visible."""
         for problem in questions.errors_of(self.section, self.draft):
             if problem.path[1:]:
-                context = self.draft.contexts[int(problem.path[1])]
+                context = self.draft.clusters[int(problem.path[1])].get("context")
                 if context != self.current and context in self._list_visible_contexts():
                     self.select_entry(problem.path)
                     return
@@ -450,6 +454,7 @@ def _describe_source(source: str) -> Label:
     return Label(_SOURCES[source].title, _SOURCES[source].help)
 
 
+_JOINING = "Which of your clusters runs your organization?"
 _NONE_SELECTED = "Select at least one cluster by clicking its box or pressing Space."
 _NO_CONTEXTS = "Your kubeconfig has no contexts. Set KUBECONFIG, or choose simulated clusters above the list."
 _NO_CLUSTERS = Content.assemble(

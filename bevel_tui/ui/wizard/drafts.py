@@ -54,7 +54,8 @@ class StoredDraft:
     def describe_clusters(self) -> str:
         """Return the selected contexts, or the kind of clusters if bevel-tui provides them."""
         try:
-            contexts = [str(cluster["context"]) for cluster in load_json(self.answers)["tree"]["clusters"]]
+            clusters = load_json(self.answers)["tree"]["clusters"]
+            contexts = [str(cluster["context"]) for cluster in clusters if "context" in cluster]
         except (ValueError, LookupError, TypeError):
             return ""
         return few(contexts) if self.source == "own" else plural(len(contexts), f"{self.source} cluster")

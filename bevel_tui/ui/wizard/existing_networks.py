@@ -15,9 +15,11 @@ from textual.app import App
 from bevel_tui import api
 from bevel_tui.interop.adoption.releases_to_networks import NoNetworkError, RunningNetwork
 from bevel_tui.network import shipped
+from bevel_tui.network.wizard.shared_preset import needs_operator
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.widgets.dialog import CLOSE, DialogButton, show_choice_dialog, show_dialog, show_errors
 from bevel_tui.ui.wizard.file_dialog import FileDialog
+from bevel_tui.ui.wizard.joining import choose_membership
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
 
@@ -38,11 +40,21 @@ def ask_for_preset(app: App[int], setup: Setup) -> None:
     """Let the user open a recent preset, a preset in the current folder, or a built-in example."""
     recent = setup.recent.paths() if setup.recent is not None else ()
     presets = {path.name if path.parent == Path.cwd() else str(path): "Recently used." for path in recent}
-    for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
-        if _is_preset(path):
-            presets.setdefault(path.name, "Found in this folder.")
+    for name, description in _find_presets().items():
+        presets.setdefault(name, description)
     presets |= {name: shipped.about(name) for name in shipped.rank_names()}
     show_dialog(app, FileDialog("Open a preset", "", saving=False, names=presets), partial(open_preset, app, setup))
+
+
+def ask_for_shared_file(app: App[int], setup: Setup) -> None:
+    """Let a member open the file that a consortium's founder has sent."""
+    dialog = FileDialog("Open the founder's file", "", saving=False, names=_find_presets())
+    show_dialog(app, dialog, partial(open_preset, app, setup))
+
+
+def _find_presets() -> dict[str, str]:
+    paths = sorted((*Path().glob("*.yaml"), *Path().glob("*.yml")))
+    return {path.name: "Found in this folder." for path in paths if _is_preset(path)}
 
 
 def _is_preset(path: Path) -> bool:
@@ -56,7 +68,11 @@ def _is_preset(path: Path) -> bool:
 def open_preset(app: App[int], setup: Setup, path: Path) -> None:
     """Load a preset and open the review step. `path` is a file or the name of a built-in preset."""
     with show_errors(app):
-        setup.begin(api.load(str(path)), path if path.is_file() else None)
+        network = api.load(str(path))
+        if needs_operator(network):
+            choose_membership(app, setup, network, partial(_open_review, app, setup))
+            return
+        setup.begin(network, path if path.is_file() else None)
         if path.is_file() and setup.recent is not None:
             setup.recent.add(path)
         _open_review(app, setup)

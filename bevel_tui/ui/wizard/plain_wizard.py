@@ -19,7 +19,7 @@ from typing import Literal
 
 from bevel_tui import api
 from bevel_tui.network.model import Network
-from bevel_tui.network.wizard import questions, tables
+from bevel_tui.network.wizard import member_rows, questions, tables
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
@@ -27,6 +27,9 @@ from bevel_tui.network.wizard.labels import (
     FOLDED,
     explain_term,
 )
+from bevel_tui.network.wizard.loss_outlook import assess_network
+from bevel_tui.network.wizard.name_rows import has_domains
+from bevel_tui.network.wizard.shared_preset import needs_operator
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import SurveyRow
@@ -34,6 +37,7 @@ from bevel_tui.text.display.state_labels import Line, clean, plural, strip_style
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
 from bevel_tui.text.yaml_paths import YamlPath
 from bevel_tui.ui.typed_path import read_typed_path
+from bevel_tui.ui.wizard import consortium
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, OFFERED_SANDBOX_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.review import review_facts
@@ -67,6 +71,10 @@ class TerminalPrompts:
         for line in text.split("\n"):
             for piece in wrap_line(line):
                 self._write_text(f"{piece}\n")
+
+    def write_unwrapped(self, text: str) -> None:
+        """Print one line that the user will copy."""
+        self._write_text(f"{text}\n")
 
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
         """Ask the user to select one option by number or name."""
@@ -166,6 +174,8 @@ class PlainWizard:
         """Ask all questions and return the outcome."""
         earlier_restart_count = self.setup.restart_count
         self._choose_start()
+        if self.setup.draft.is_joining:
+            return self._make_member_row()
         if self.setup.restart_count == earlier_restart_count:  # no network was opened, adopted or imported
             self._ask_steps()
         while True:
@@ -181,10 +191,10 @@ class PlainWizard:
         except BevelError as error:
             self.ask.write_line(f"Note: {error.message}")
             contexts = ()
-        ways = ["new", "sandbox", "local", "open", "adopt", "import"]
+        ways = ["new", "sandbox", "local", "open", "adopt", "import", "join"]
         impossible = set() if self._can_simulate else {"sandbox", "local"}
         if not contexts:
-            impossible |= {"new", "adopt"}
+            impossible |= {"new", "adopt", "join"}
             self.ask.write_line("No kubeconfig contexts were found.")
         choices = [
             (way, f"{_label_start_option(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible
@@ -193,6 +203,8 @@ class PlainWizard:
         openers = {"open": self._open_preset, "adopt": self._adopt_network, "import": self._import_network}
         if way in openers:
             openers[way]()
+        elif way == "join":
+            self._choose_joining()
         elif way == "local":
             self.setup.plan_local_clusters(LOCAL_CONTEXTS)
             self.setup.draft.pick(LOCAL_CONTEXTS)
@@ -216,7 +228,12 @@ class PlainWizard:
 
     def _open_preset(self) -> None:
         path = self._ask_file("Preset file or example name", "", lambda path: api.load(str(path)))
-        self.setup.begin(api.load(str(path)), path if path.is_file() else None)
+        network = api.load(str(path))
+        if needs_operator(network):
+            membership = consortium.find_membership(self.setup, network) or self._ask_membership(network)
+            consortium.join_network(self.setup, network, membership)
+        else:
+            self.setup.begin(network, path if path.is_file() else None)
 
     def _adopt_network(self) -> None:
         """Load a network that another tool deployed, or return to the first question if none can be adopted."""
@@ -241,16 +258,76 @@ class PlainWizard:
         for note in imported.notes:
             self.ask.write_line(f"note: {note}")
 
+    # ------------------------------------------------------------ a consortium
+
+    def _choose_joining(self) -> None:
+        choices = [("row", "Make your row for the founder"), ("file", "Open the founder's file")]
+        if self.ask.choice("Where do you start?", choices, "row") == "row":
+            self.setup.begin_joining()
+        else:
+            self._open_preset()
+
+    def _make_member_row(self) -> WizardOutcome:
+        self._ask_steps()
+        draft = self.setup.draft
+        while draft.evaluate().errors:
+            self.ask.write_line(f"Error: {draft.evaluate().errors[0].message}")
+            self._ask_steps()
+        if self.ask.confirm(f"Create your signing key in {draft.contexts[0]}? An existing one is kept.", True):
+            asyncio.run(consortium.create_member_key(self.setup))
+        if row := member_rows.make_row(draft):
+            self.ask.write_line(f"\n{consortium.ROW_ADVICE}\n")
+            self.ask.write_unwrapped(row.format())
+            self.ask.write_line("\nWhen the founder's file arrives, run this again and choose Join a network.")
+        return WizardOutcome("left")
+
+    def _ask_membership(self, network: Network) -> consortium.Membership:
+        names = [(one.name, one.name) for one in network.organizations]
+        contexts = [(row.context, row.context) for row in api.contexts(self.setup.kubeconfig)]
+        if not contexts:
+            raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
+        organization = self.ask.choice("Which organization is yours?", names, "")
+        context = self.ask.choice(f"Which context has the signing key of {organization}?", contexts, "")
+        return consortium.Membership(organization, context)
+
+    def _ask_for_partners(self) -> None:
+        """Take other companies' rows until the user enters none. The keys of a trial's clusters would not last."""
+        draft = self.setup.draft
+        if draft.is_joining or self._sandbox or self.setup.is_local:
+            return
+        had_domains = has_domains(draft)
+        while text := self.ask.text("  Another company's row (Enter for none)", "", lambda _: True).strip():
+            try:
+                self.ask.write_line(f"  {member_rows.add_rows(draft, text)}")
+            except BevelError as error:
+                self.ask.write_line(f"Error: {error.message} {error.remedy}")
+        if has_domains(draft) and not had_domains:
+            self._ask_fields(questions.SECTIONS["names"], lambda: questions.names(draft)[1:])
+
+    def _write_shared_file(self, network: Network) -> bool:
+        """Write the file for the other companies, and return whether that has succeeded."""
+        self.ask.write_line(consortium.describe_sending(network))
+        path = self._ask_path("File to send", consortium.name_shared_file(network))
+        try:
+            asyncio.run(consortium.write_shared_file(self.setup, path))
+        except BevelError as error:
+            self.ask.write_line(format_error(error))
+            return False
+        self.ask.write_line(consortium.describe_sent_file(network, path))
+        return True
+
     # ------------------------------------------------------------ a section
 
     def _ask_steps(self) -> None:
         draft = self.setup.draft
         section = questions.SECTIONS["clusters"]
-        while section.id != "review":
+        while section is not questions.list_steps(draft)[-1]:
             self.ask.write_line(f"\n{self.setup.describe_step(section.id).capitalize()}. {section.title}")
             if section.id == "clusters":
                 self._pick_clusters()
             self._ask_fields(section, partial(section.groups, draft))
+            if section.id == "names":
+                self._ask_for_partners()
             section = questions.find_next_step(draft, section.id)
 
     def _ask_fields(self, section: questions.Section, list_groups: ListGroups, *, advanced: bool = False) -> None:
@@ -334,7 +411,11 @@ class PlainWizard:
             raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
         picked = self.setup.draft.contexts
         choices = [(row.context, _describe_context(row), row.context in picked) for row in rows]
-        self.setup.draft.pick(self.ask.several("Which clusters?", choices))
+        if self.setup.draft.is_joining:
+            contexts = [(context, title) for context, title, _ in choices]
+            self.setup.draft.pick([self.ask.choice("Which cluster?", contexts, contexts[0][0])])
+        else:
+            self.setup.draft.pick(self.ask.several("Which clusters?", choices))
 
     async def _survey_clusters(self) -> list[SurveyRow]:
         rows_by_context: dict[str, SurveyRow] = {row.context: row for row in api.contexts(self.setup.kubeconfig)}
@@ -386,6 +467,8 @@ class PlainWizard:
             if row.section == "clusters":
                 self._pick_clusters()
             self._ask_all_fields(section, partial(section.groups, draft))
+            if row.section == "names":
+                self._ask_for_partners()
 
     def _choose_row(self, rows: Sequence[ReviewRow]) -> None:
         choices = [(row.key, f"{row.label}: {row.text}") for row in rows]
@@ -421,6 +504,8 @@ class PlainWizard:
                 table.rows if way == "change" else table.search(self.ask.text("Search for", "", lambda _: True))
             )
             return None
+        if network is not None and consortium.must_send_file(setup) and not self._write_shared_file(network):
+            return None
         path = self._save_preset()
         command = setup.command() + (" --sandbox" if self._sandbox else "")
         self.ask.write_line(f"Saved {path}. {'Equivalent command' if way == 'deploy' else 'To deploy it later'}:")
@@ -443,7 +528,7 @@ class PlainWizard:
             warnings = review_facts.list_warnings(self.setup.draft, forecast, simulated=simulated, is_surveying=False)
             in_rows = {problem.message for problem in self.setup.draft.evaluate().problems}
             warnings = [warning for warning in warnings if warning not in in_rows]
-            lines += wrap(canvas, f"{review_facts.describe_size(forecast)}.")
+            lines += wrap(canvas, assess_network(forecast.network).sentence)
             lines += review_facts.draw_warnings(forecast, warnings, canvas)
         for group, members in groupby(rows, key=lambda row: row.group):
             lines += wrap(canvas, table.headings[group])
@@ -453,7 +538,7 @@ class PlainWizard:
 
     def _save_preset(self) -> Path:
         while True:
-            path = self._ask_preset_path()
+            path = self._ask_path("Preset file", self.setup.default_path())
             try:
                 self.setup.save(path)
             except BevelError as error:
@@ -465,12 +550,12 @@ class PlainWizard:
             else:
                 return path
 
-    def _ask_preset_path(self) -> Path:
+    def _ask_path(self, question: str, default: Path) -> Path:
         def validate(text: str) -> bool | str:
             return True if text.strip() and not read_typed_path(text).is_dir() else "type the path to a file"
 
         while True:
-            path = read_typed_path(self.ask.text("Preset file", str(self.setup.default_path()), validate))
+            path = read_typed_path(self.ask.text(question, str(default), validate))
             if self.setup.is_edited_elsewhere(path):
                 self.ask.write_line(f"{path} has changed on disk. Those changes will be kept.")
             if not path.exists() or path == self.setup.saved or self.ask.confirm(f"{path} exists. Replace it?", False):
@@ -479,7 +564,8 @@ class PlainWizard:
 
 def _label_start_option(way: str) -> str:
     entry = START_ENTRIES[way]
-    return "Adopt a running network" if way == "adopt" else f"{entry.heading} {entry.title[0].lower()}{entry.title[1:]}"
+    titles = {"adopt": "Adopt a running network", "join": entry.heading}
+    return titles.get(way, f"{entry.heading} {entry.title[0].lower()}{entry.title[1:]}")
 
 
 def _describe_context(row: SurveyRow) -> str:

@@ -48,8 +48,9 @@ class NetworkPreview(Lines):
 
         part: DrawingPart
 
-    def __init__(self, title: str) -> None:
+    def __init__(self, title: str, min_width_beside: int) -> None:
         super().__init__(id="map")
+        self._min_width_beside = min_width_beside
         self.border_title = title
         self._drawing = Drawing()
         self._lines_below = 0
@@ -70,7 +71,7 @@ class NetworkPreview(Lines):
 
     @property
     def _is_beside(self) -> bool:
-        return self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW
+        return self.app.size.width >= self._min_width_beside
 
     def show_network(self, drawing: Drawing, spare_lines: int) -> None:
         """Show the drawing beside or below the questions. A low terminal has only `spare_lines` for it."""
@@ -105,7 +106,7 @@ class NetworkPreview(Lines):
         verdict = wrap(canvas, *self._drawing.verdict) if self._is_beside else [canvas.fit(*self._drawing.verdict)]
         room = canvas.height - len(verdict)
         picture = self._draw_clusters(Canvas(canvas.width, room), marked) if room > 0 else RenderedDrawing([], {})
-        if self._is_beside and len(picture.lines) < room:
+        if self._is_beside and verdict and len(picture.lines) < room:
             picture.lines.append(())
         picture.lines.extend(verdict)
         return picture
@@ -117,7 +118,7 @@ class NetworkPreview(Lines):
         if not self._is_beside or share < 3:
             return draw(replace(self._drawing, fills_width=True), canvas, marked)
         has_links = share > 4
-        picture = RenderedDrawing([*caption, ()], {})
+        picture = RenderedDrawing([*caption, ()] if caption else [], {})
         for index, cluster in enumerate(clusters):
             if index and has_links:
                 picture.lines.append((("↕".center(canvas.width), "dim"),))

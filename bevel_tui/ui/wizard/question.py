@@ -29,7 +29,7 @@ from bevel_tui.ui.wizard.step_screen import DONE, StepFactory, StepScreen
 
 #: The lines of a short terminal that are left between the progress line, the details and the hint
 _BODY_LINES = 15
-_DRAWING_LINES = 6
+DRAWING_LINES = 6
 _NOTHING_SELECTED = "There is no default. Press Down to choose an answer, and then Enter."
 
 
@@ -65,7 +65,7 @@ class QuestionScreen(StepScreen):
 
     def count_spare_lines(self) -> int:
         used = len(self.query("FieldRow, Card, More")) + sum(len(each.choices) - 1 for each in self.query(ListedChoice))
-        return _DRAWING_LINES if used + _DRAWING_LINES <= _BODY_LINES else 0
+        return DRAWING_LINES if used + DRAWING_LINES <= _BODY_LINES else 0
 
     def show_answers(self) -> None:
         super().show_answers()

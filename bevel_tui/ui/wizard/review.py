@@ -39,8 +39,9 @@ from bevel_tui.ui.widgets.dialog import (
     show_dialog,
 )
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
-from bevel_tui.ui.wizard import plan_summary
+from bevel_tui.ui.wizard import consortium, plan_summary
 from bevel_tui.ui.wizard.editor import edit_preset
+from bevel_tui.ui.wizard.joining import offer_shared_file
 from bevel_tui.ui.wizard.question import EditScreen
 from bevel_tui.ui.wizard.review_list import ReviewList
 from bevel_tui.ui.wizard.session import Setup
@@ -247,7 +248,6 @@ class ReviewScreen(StepScreen):
             )
         if self._forecast.conflict is not None:
             return Content.styled("✗ This network conflicts with another one. See the Summary tab.", "bold $error")
-        counts = review_facts.describe_size(self._forecast)
         warning_count = len(
             {*(problem.message for problem in validation.problems), *self._list_warnings(self._forecast)}
         )
@@ -258,10 +258,8 @@ class ReviewScreen(StepScreen):
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         if self._is_checking:
             badge = (" ◐ Checking…       ", "reverse")
-        fact = (f"  {counts}.", "bold")
-        if self.app.size.height < _MIN_HEIGHT_FOR_TAB:  # otherwise the summary says this
-            losses = assess_network(self._forecast.network)
-            fact = (f" {glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
+        losses = assess_network(self._forecast.network)
+        fact = (f" {glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
         return Content.assemble(badge, fact, (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
@@ -295,7 +293,7 @@ class ReviewScreen(StepScreen):
             self._comparison = result
             self._show_view()
             if self._deploys_after_comparison and self.is_current:
-                self.action_next()
+                self._offer_deployment()
             self._deploys_after_comparison = False
 
     def _draw_changes(self, width: int) -> Content:
@@ -411,6 +409,7 @@ class ReviewScreen(StepScreen):
         )
         views.show_tabs(titles, None if is_closed else names.index(self._view))
         views.set_class(is_closed, "-closed")
+        self.set_class(not is_closed and self._view == "needs" and not self.has_class("-viewing"), "-summarized")
         views.can_focus = not is_closed
         view = self.query_one("#view", Static)
         view.set_class(self._view == "document", "-whole-lines")
@@ -467,6 +466,13 @@ class ReviewScreen(StepScreen):
             self.app.clear_notifications()  # they would cover the values
             self.query_one("#verdict", Static).update(_CHECK_FIRST)
             return
+        network = self.draft.evaluate().network
+        if network is not None and consortium.must_send_file(self.setup):
+            offer_shared_file(self.app, self.setup, network, self._offer_deployment)
+        else:
+            self._offer_deployment()
+
+    def _offer_deployment(self) -> None:
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
             return

@@ -120,6 +120,8 @@ class Setup:
     shown: ShownEffects | None = None
     #: The locks and earlier values of the network that the answers edit, if it is known to have a ledger
     running: RunningSettings | None = None
+    #: The terms that a consortium's other companies are known to have, as the text of the file to send
+    shared_text: str = ""
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
     restart_count: int = 0
     _draft: Draft | None = None
@@ -136,6 +138,8 @@ class Setup:
     _unchanged: str = ""
     _stored: StoredDraft | None = None
     _step: str = "clusters"
+    #: The draft in which the user made its row for the network that it is joining
+    _row_draft_id: str = ""
     #: The networks whose deployment has started, by draft ID
     _submitted: dict[str, Network] = field(default_factory=dict)
 
@@ -166,10 +170,25 @@ class Setup:
         self.source = "own" if self.simulated is None else "simulated"
         self._selections.clear()
         self.running = None
+        self._row_draft_id = ""
         self.restart_count += 1
+
+    def begin_joining(self) -> None:
+        """Start over with a member's row, in the user's own clusters."""
+        self.use_sandbox(False)
+        self.rows.clear()
+        self.begin()
+        self.draft.is_joining = True
+        self._unchanged = export_answers(self.draft, self._origin)
+
+    def mark_unsaved(self, *, replaces: str = "") -> None:
+        """Treat the loaded answers as unsaved. The draft `replaces` is removed once they have been deployed."""
+        self._saved_text = None
+        self._row_draft_id = replaces
 
     def load(self, network: Network | None, saved: Path | None) -> None:
         """Replace the answers with those from `network`. Unlike `begin`, this continues the current draft."""
+        from bevel_tui.network.wizard.shared_preset import dump_shared
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.file = PresetFile.read(saved) if saved is not None else None
@@ -177,6 +196,8 @@ class Setup:
         self._origin = network
         self.saved = saved
         self.consent = ()
+        loaded = self.draft.evaluate().network if network is not None and network.consortium is not None else None
+        self.shared_text = "" if loaded is None else dump_shared(loaded)
         for row in self.rows.values():
             self.draft.record_survey_row(row)
         self._saved_text = self.text() if network is not None else None
@@ -382,10 +403,24 @@ class Setup:
         steps = [step.id for step in list_steps(self.draft)[:-1]]
         return f"step {steps.index(section_id) + 1} of {len(steps)}" if section_id in steps else ""
 
+    def list_resumed_steps(self, stored_step: str) -> list[str]:
+        """Return the pages to open for a draft, ending with the one to continue on."""
+        from bevel_tui.network.wizard.questions import list_steps
+
+        draft = self.draft
+        steps = [section.id for section in list_steps(draft)]
+        position = steps.index(stored_step) if stored_step in steps else len(steps) - 1
+        # Version 0.12.0 and earlier had a Domains step instead of Names, and showed the sample names in no field.
+        has_unseen_names = draft.has_sample_names and any("name" not in entry for entry in draft.organizations)
+        if stored_step == "domains" or has_unseen_names:
+            position = min(position, steps.index("names"))
+        return ["clusters", "review"] if steps[position] == "review" else steps[: position + 1]
+
     def _describe_draft(self, answers: str) -> StoredDraft:
         from bevel_tui.platforms.registry import PLATFORMS
 
-        progress = self.describe_step(self._step) or "at the review"
+        last_page = "waits for the founder's file" if self.draft.key_place else "no signing key yet"
+        progress = self.describe_step(self._step) or (last_page if self.draft.is_joining else "at the review")
         stored = StoredDraft(
             name=str(self.draft.get(("name",))),
             ledger=PLATFORMS[self.draft.platform].title,
@@ -450,6 +485,8 @@ class Setup:
             submitted_id = self._name_submitted_draft(network)  # a later deployment overwrites this draft
             self.drafts.write(submitted_id, replace(self._describe_draft(self._unchanged), progress="ready to deploy"))
             self._submitted[submitted_id] = self.adapt_network(network)
+        if self._row_draft_id:
+            self._submitted[self._row_draft_id] = self.adapt_network(network)
         self._detach_draft()
         self.deployed[network.name] = self.draft.evaluate().network or network
 
@@ -557,6 +594,8 @@ class Setup:
         network = self.draft.evaluate().network
         if network is None or self.is_local:
             return False
+        if network.consortium is not None and not all(one.signing_key for one in network.organizations):
+            return False  # a preview would be refused until the founder's key has been created
         return all(self.rows[context].state == "reachable" for _, context in targets(network) if context in self.rows)
 
     def default_path(self) -> Path:

@@ -77,6 +77,11 @@ _ENTRIES = {
         ("Open your own preset or an example, or convert Bevel's network.yaml.",
          "Restore a backup, or adopt a network from Helm, Flux or Ansible."),
     ),
+    "join": _Entry(
+        "→", "Join a network", "One that another company founds",
+        ("First make your row, with your signing key, and send it to the founder.",
+         "Then open the file that comes back, and deploy your own nodes."),
+    ),
     "demo": _Entry(
         "?", "Take the tour", "Deploy, break and repair a simulated network",
         ("Deploy a network to three simulated clusters and repair an outage.",
@@ -161,7 +166,8 @@ class StartScreen(BaseScreen):
             yield StartList(*self._list_options(), id="ways")
 
     def _list_entries(self) -> dict[str, _Entry]:
-        return {name: entry for name, entry in _ENTRIES.items() if name != "demo" or self.setup.hooks.demo is not None}
+        is_offered = {"demo": self.setup.hooks.demo is not None, "join": self._clusters}
+        return {name: entry for name, entry in _ENTRIES.items() if is_offered.get(name, True)}
 
     def _draw_entry(self, entry: _Entry) -> Content:
         """Render a fixed entry. On narrow terminals, which have no preview, the help text goes beside the title."""
@@ -492,6 +498,8 @@ class StartScreen(BaseScreen):
         hooks = self.setup.hooks
         if name == "import":
             self._offer_imports()
+        elif name == "join":
+            self._offer_joining()
         elif name == "demo" and hooks.demo is not None:
             hooks.demo(self.app)
         elif self._clusters or not (hooks.sandbox or hooks.deploy):
@@ -511,7 +519,6 @@ class StartScreen(BaseScreen):
 
     @activity("Opening the draft", group="open")
     async def _continue_draft(self, key: str) -> None:
-        from bevel_tui.network.wizard.questions import list_steps
         from bevel_tui.ui.widgets.dialog import show_errors
 
         stored = self._drafts[key]
@@ -523,11 +530,7 @@ class StartScreen(BaseScreen):
                 fields = ", ".join(map(format_path, missing))
                 text = f"Drafts don't store URLs with passwords. Enter these values again: {fields}"
                 self.app.notify(text, severity="warning", timeout=60, markup=False)
-            steps = [section.id for section in list_steps(self.setup.draft)]
-            if stored.step in steps[:-1]:
-                self._open_steps(*steps[: steps.index(stored.step) + 1])
-            else:
-                self._open_steps("clusters", "review")
+            self._open_steps(*self.setup.list_resumed_steps(stored.step))
 
     def _find_running(self, draft: StoredDraft) -> Network | None:
         """Return the stored preset of the listed network that a draft edits, if there is one."""
@@ -574,6 +577,19 @@ class StartScreen(BaseScreen):
             with self._disable_list():
                 await self.setup.choose_source(source)
             self._open_steps("clusters")
+
+    def _offer_joining(self) -> None:
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.wizard.existing_networks import ask_for_shared_file
+
+        def make_row() -> None:
+            self.setup.begin_joining()
+            self._open_steps("clusters")
+
+        text = "Ask the founder for the network's name and its ledger. Nobody shares a kubeconfig."
+        first = DialogButton("r", "First: make your row for the founder", make_row)
+        second = DialogButton("f", "Then: open the founder's file", partial(ask_for_shared_file, self.app, self.setup))
+        show_choice_dialog(self.app, "Join a network", text, first, second)
 
     def _list_imports(self) -> list[str]:
         can_restore = self.setup.hooks.dashboard is not None and self._has_clusters

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.text.yaml_paths import YamlPath
 from bevel_tui.ui.wizard.clusters import ClustersScreen
+from bevel_tui.ui.wizard.member_row import MemberRowScreen
+from bevel_tui.ui.wizard.names import NamesEditScreen, NamesScreen
 from bevel_tui.ui.wizard.organizations import OrganizationsScreen
 from bevel_tui.ui.wizard.question import EditScreen, QuestionScreen
 from bevel_tui.ui.wizard.review import ReviewScreen
@@ -14,6 +16,7 @@ from bevel_tui.ui.wizard.step_screen import StepScreen
 _SCREENS: dict[str, type[StepScreen]] = {
     "clusters": ClustersScreen,
     "organizations": OrganizationsScreen,
+    "row": MemberRowScreen,
     "review": ReviewScreen,
 }
 
@@ -24,5 +27,7 @@ def create_step_screen(
     """Create the screen for a wizard section."""
     if section_id in _SCREENS:
         return _SCREENS[section_id](setup, create_step_screen, editing=editing, focus=focus)
-    screen_class = EditScreen if editing else QuestionScreen
+    screen_class: type[QuestionScreen] = EditScreen if editing else QuestionScreen
+    if section_id == "names":
+        screen_class = NamesEditScreen if editing else NamesScreen
     return screen_class(setup, create_step_screen, section_id, focus=focus)

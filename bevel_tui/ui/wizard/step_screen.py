@@ -110,6 +110,7 @@ class StepScreen(BaseScreen):
     """
 
     section_id = ""
+    min_width_for_side_preview = MIN_WIDTH_FOR_SIDE_PREVIEW
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
         Binding("ctrl+r", "review", "Review", show=False, id="wizard.review", tooltip="Skip to the review"),
@@ -157,12 +158,13 @@ class StepScreen(BaseScreen):
         return self.section.groups(self.draft)
 
     def body(self) -> ComposeResult:
-        self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside", update=False)
+        self.set_class(self.app.size.width >= self.min_width_for_side_preview, "-beside", update=False)
         self.set_class(self.editing, "-editing", update=False)
         with Vertical(id="page"):
             yield Steps(self.section_id)
             with Vertical(id="columns"):
-                preview = NetworkPreview("Your network" if self.section_id == "review" else "Proposed network")
+                title = "Your network" if self.section_id == "review" else "Proposed network"
+                preview = NetworkPreview(title, self.min_width_for_side_preview)
                 preview.can_focus = self.section_id == "review"  # in other steps, Tab only visits the questions
                 yield preview
                 with Vertical(id="questions"):
@@ -170,7 +172,8 @@ class StepScreen(BaseScreen):
             with Horizontal(id="buttons"):
                 yield StepButton("‹ Back", "back")
                 yield Static(id="between-buttons")
-                yield StepButton("Save as a preset", "save")
+                if not self.draft.is_joining:
+                    yield StepButton("Save as a preset", "save")
                 yield StepButton(self._name_next_step(), "next")
 
     def _name_next_step(self) -> str:
@@ -208,7 +211,7 @@ class StepScreen(BaseScreen):
     @on(events.Resize)
     @on(Form.AdvancedToggled)
     def _draw_network(self) -> None:
-        self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside")
+        self.set_class(self.app.size.width >= self.min_width_for_side_preview, "-beside")
         is_expanded = any(form.is_expanded for form in self.query(Form))
         spare_lines = min(1, self.count_spare_lines()) if is_expanded else self.count_spare_lines()
         self.query_one(NetworkPreview).show_network(self.describe_network(), spare_lines)
@@ -372,6 +375,8 @@ class StepScreen(BaseScreen):
         """Show the Advanced key only if the step has advanced settings."""
         if action == "more":
             return self.is_mounted and bool(self.query(More))
+        if action == "save":  # a member's row is no preset
+            return not self.draft.is_joining
         return super().check_action(action, parameters)
 
     async def action_more(self) -> None:
@@ -380,7 +385,7 @@ class StepScreen(BaseScreen):
     def action_review(self) -> None:
         """Go to the review step, which lists any errors and links back to them."""
         if self._take_highlighted():
-            self.visit("review")
+            self.visit(questions.list_steps(self.draft)[-1].id)
 
     def action_save(self, after: Callable[[], None] | None = None) -> None:
         """Save the preset, then call `after`."""

@@ -12,11 +12,14 @@ from bevel_tui.views.review.drawing import ClusterBox, Drawing, OrganizationBox
 
 #: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
 _MAX_NODES = 100
+_JOINING = "The founder adds the other companies, and proposes your nodes."
 
 
 def describe_draft(draft: Draft) -> Drawing:
     """Return a drawing of the wizard's current answers and suggestions, marking the parts that have errors."""
     facts = [PLATFORMS[draft.platform].title]
+    if draft.is_joining:
+        return Drawing(_plan_joining_cluster(draft), facts=tuple(facts), verdict=((_JOINING, "dim"),))
     for table in tables.list_tables(draft)[1:]:
         names = [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]
         if names:
@@ -25,6 +28,12 @@ def describe_draft(draft: Draft) -> Drawing:
     clusters = tuple(_plan_cluster(draft, index, outlook) for index in range(len(draft.clusters)))
     verdict = (draw_sign(outlook.state), (outlook.sentence, style(outlook.state)))
     return Drawing(clusters, facts=tuple(facts), verdict=verdict)
+
+
+def _plan_joining_cluster(draft: Draft) -> tuple[ClusterBox, ...]:
+    organizations = tuple(OrganizationBox(name, ()) for name in draft.list_names("organizations"))
+    domain = str(draft.get(("clusters", 0, "domain")) or "")
+    return tuple(ClusterBox(name, organizations, domain=domain) for name in draft.list_names("clusters"))
 
 
 def _plan_cluster(draft: Draft, index: int, outlook: LossOutlook) -> ClusterBox:

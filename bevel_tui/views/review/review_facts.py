@@ -30,17 +30,7 @@ from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.draft_drawing import describe_draft
 from bevel_tui.views.review.drawing import Drawing
-from bevel_tui.views.review.plan_needs import describe_total, draw_needs, list_cluster_warnings
-
-
-def describe_clusters(network: Network) -> list[str]:
-    """Return each cluster's name and context."""
-    contexts = dict(targets(network))
-    texts = []
-    for cluster in network.clusters:
-        place = f"context {cluster.context}" if cluster.name in contexts else "another operator deploys it"
-        texts.append(f"{cluster.name}: {place}")
-    return texts
+from bevel_tui.views.review.plan_needs import draw_needs, list_cluster_warnings
 
 
 def read_domains(network: Network) -> dict[str, str]:
@@ -110,39 +100,36 @@ def _name_kind(role: str) -> str:
 
 
 def draw_summary(forecast: Forecast, canvas: Canvas, *, simulated: bool) -> list[Line]:
-    """Render where the network runs, what it costs, and what the user has to do."""
+    """Render what the review's rows leave out: the user's tasks, each cluster's share of the size, and the volumes."""
     return [
-        *wrap_fact(canvas, "Clusters  ", "; ".join(describe_clusters(forecast.network))),
-        *wrap_fact(canvas, "Cost      ", _describe_cost(forecast)),
-        *wrap_fact(canvas, "Volumes   ", describe_volumes(forecast)),
-        (),
         *draw_needs(forecast.plan, measure_clusters(forecast), canvas, simulated=simulated),
+        (),
+        *wrap_fact(canvas, "Volumes  ", describe_volumes(forecast)),
+        *wrap_fact(canvas, "Latency  ", _describe_latency(forecast)),
     ]
 
 
-def _describe_cost(forecast: Forecast) -> str:
-    total = f"{describe_total(measure_clusters(forecast))}."
+def _describe_latency(forecast: Forecast) -> str:
     for service in list_services(forecast.network):
         voters = list(service.quorum.list_nodes())
         largest_share = max(Counter(node.cluster for node in voters).values(), default=0)
         if service.kind == "consensus" and largest_share < service.quorum.needed:
             quorum = f"{service.quorum.needed} of {plural(len(voters), voters[0].role)}"
-            return f"{total} Each block needs {quorum}, so it waits for traffic between clusters."
-    return total
+            return f"Each block needs {quorum}, so it waits for traffic between clusters."
+    return ""
 
 
 def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
-    """Return a drawing of the draft with the forecast's nodes and domains."""
+    """Return a drawing of the draft with the forecast's nodes, and without the facts that the review's rows state."""
     drawing = describe_draft(draft)
     nodes = _list_nodes(forecast)
-    domains = read_domains(forecast.network)
     clusters = []
     for cluster in drawing.clusters:
         boxes = []
         for box in cluster.organizations:
             boxes.append(replace(box, nodes=tuple(role for owner, role in nodes if owner == box.name)))
-        clusters.append(replace(cluster, organizations=tuple(boxes), domain=domains.get(cluster.name, "")))
-    return replace(drawing, clusters=tuple(clusters))
+        clusters.append(replace(cluster, organizations=tuple(boxes), domain="", gateway=""))
+    return replace(drawing, clusters=tuple(clusters), facts=(), verdict=())
 
 
 def add_read_error(forecast: Forecast, error: BevelError) -> Forecast:
@@ -164,7 +151,12 @@ def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surve
     repeated = PLATFORMS[network.platform.type].list_loss_notes(network)
     warnings += [note for note in forecast.plan.notes if note not in repeated]
     rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
-    wanted = {name: needs for name, needs in footprint(forecast.plan).items() if is_surveying or rows.get(name)}
+    own_names = dict(targets(network))
+    wanted = {
+        name: needs
+        for name, needs in footprint(forecast.plan).items()
+        if name in own_names and (is_surveying or rows.get(name))
+    }
     return list(dict.fromkeys([*warnings, *list_cluster_warnings(wanted, rows)]))
 
 
@@ -172,10 +164,8 @@ def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -
     """Render the result of `list_warnings`, with any conflict and the remark on the loss of a cluster."""
     paragraphs = [(f"! {warning}", "yellow") for warning in warnings]
     losses = describe_cluster_losses(forecast.network)
-    if losses.remark:
+    if losses.remark and assess_network(forecast.network).state != "ok":  # otherwise the headline has said it all
         remark = (f"  {losses.remark}", "dim") if losses.warnings else (losses.remark, "")
-        if assess_network(forecast.network).state == "ok":
-            remark = (f"{canvas.sign('ok')[0]}{losses.remark}", "green")
         paragraphs.insert(len(losses.warnings), remark)
     lines: list[Line] = []
     if forecast.conflict is not None:

@@ -15,7 +15,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.access_answers import read_access_answer
-from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft, place
+from bevel_tui.network.wizard.answers import ACCESS, EXCHANGE_CHOICE, GATEWAY_CHOICE, SWITCH, Draft, place
 from bevel_tui.network.wizard.labels import explain_organizations, explain_term, name_field, read_review_texts
 from bevel_tui.network.wizard.questions import SECTIONS
 from bevel_tui.network.wizard.settings import RunningSettings, Setting, list_settings
@@ -27,6 +27,7 @@ from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.yaml_paths import YamlPath, format_path
 from bevel_tui.views.review import review_facts
+from bevel_tui.views.review.names_table import NamesTable, describe_names, draw_names
 from bevel_tui.views.review.plan_needs import describe_total
 
 RowGroup = Literal["errors", "permanent", "changeable", "file", "warnings"]
@@ -61,10 +62,12 @@ class ReviewRow:
     state: Literal["", "warning", "failed"] = ""
     #: why a running network can't change the value
     lock: str = ""
-    #: whether the page of a locked row has other fields, such as the domain of a new cluster
+    #: whether the page of a locked row has other fields, such as the address of a new cluster
     has_open_fields: bool = False
     #: the keys of a running network's edited settings
     edits: tuple[str, ...] = ()
+    #: the table to draw instead of `label` and `text`
+    table: NamesTable | None = None
 
 
 class ReviewTable:
@@ -198,19 +201,14 @@ class ReviewTable:
             is_set = self._draft.find_answer(setting.field.path) not in (None, setting.field.default)
             if name in self._list_permanent_names() or (is_set and name in self._texts["permanent_if_set"]):
                 yield self._describe_setting(key)
-        if FOUNDER_CHOICE in self._keys:
-            yield self._lock_row(self._describe_section("founder", self._show(FOUNDER_CHOICE)), FOUNDER_CHOICE)
-            organizations = self._describe_table(tables.ORGANIZATIONS)
-            yield replace(organizations, text=organizations.text + self._describe_kept_nodes(), group="permanent")
-        yield replace(self._describe_section("clusters", self._describe_clusters()), group="permanent")
-        yield from self._list_domains()
         yield self._lock_row(self._describe_section("keys", self._show((SWITCH, "keys"))), (SWITCH, "keys"))
-
-    def _describe_clusters(self) -> str:
-        residents: dict[str, list[str]] = {name: [] for name in self._draft.list_names("clusters")}
-        for index, name in enumerate(self._draft.list_names("organizations")):
-            residents.get(self._draft.get(("organizations", index, "cluster")), []).append(name)
-        return ", ".join(f"{name} ({', '.join(names) or 'empty'})" for name, names in residents.items()) or "None"
+        if self._draft.gateway == "none" and not self._draft.by_address:
+            help_text = self._texts.text("help", "no_domains")
+            row = ReviewRow("domains", "Domains", "None, because there is no gateway", "gateway", help_text)
+            yield self._lock_row(row, GATEWAY_CHOICE)
+        network = self._forecast.network if self._forecast else None
+        table = describe_names(self._draft, network, self._describe_kept_nodes())
+        yield replace(self._describe_section("names", table.summarize()), group="permanent", table=table)
 
     def _describe_nodes(self) -> ReviewRow:
         text = review_facts.count_nodes(self._forecast) if self._forecast else "?"
@@ -227,25 +225,8 @@ class ReviewTable:
                 if self._draft.get(("organizations", index, self._ledger.roles_field, kind)):
                     owners.append(name)
             if owners:
-                return f"; each keeps {node}" if owners == names else f"; {join_names(owners)} must keep {node}"
+                return f"{'Each organization' if owners == names else join_names(owners)} must keep {node}."
         return ""
-
-    def _list_domains(self) -> Iterator[ReviewRow]:
-        draft = self._draft
-        if draft.by_address:
-            return
-        if draft.gateway == "none":
-            help_text = self._texts.text("help", "no_domains")
-            row = ReviewRow("domains", "Domains", "None, because there is no gateway", "gateway", help_text)
-            yield self._lock_row(row, GATEWAY_CHOICE)
-            return
-        if self._forecast is not None:
-            domains = list(review_facts.read_domains(self._forecast.network).values())
-        elif draft.has_address_names:
-            domains = [self._show((SWITCH, "names"))]
-        else:
-            domains = [self._show(("clusters", index, "domain")) or "?" for index in range(len(draft.clusters))]
-        yield self._lock_row(self._describe_section("domains", ", ".join(domains)), (SWITCH, "names"))
 
     def _list_changeable(self) -> Iterator[ReviewRow]:
         draft = self._draft
@@ -253,6 +234,9 @@ class ReviewTable:
         if draft.organizations:
             yield self._describe_nodes()
             yield from map(self._describe_table, tables.list_tables(draft)[1:])
+        if EXCHANGE_CHOICE in self._keys:
+            location = self._show(("consortium", "exchange", draft.get(EXCHANGE_CHOICE)))
+            yield self._describe_section("exchange", location or self._show(EXCHANGE_CHOICE))
         for name in self._ledger.main_settings:
             key = self._keys.get(("platform", name))
             if key is not None and not self._is_permanent(self._settings[key]):
@@ -307,6 +291,9 @@ class ReviewTable:
         return f"{text}, only from {ranges}" if ranges else text
 
     def _list_rare(self) -> Iterator[ReviewRow]:
+        organizations = replace(self._describe_table(tables.ORGANIZATIONS), text="Add or remove one")
+        for row in (organizations, self._describe_section("clusters", "Add one, or change its storage")):
+            yield replace(row, is_rare=self._running is None)
         path = ("platform", "version")
         version = getattr(self._forecast.network.platform, "version", "") if self._forecast else ""
         text = f"{version or self._show(path)}, and the ledger's other settings"
@@ -367,6 +354,8 @@ def measure_labels(rows: Iterable[ReviewRow]) -> int:
 
 def draw_row(row: ReviewRow, label_width: int, canvas: Canvas) -> list[Line]:
     """Render a row. A long value wraps, because nothing permanent may be cut off."""
+    if row.table is not None:
+        return draw_names(row.table, canvas)
     marker = "▸ " if row.key == MORE and canvas.unicode else "  "
     spans = [(f"{marker}{row.label:<{label_width}}  ", "dim")]
     if row.state:

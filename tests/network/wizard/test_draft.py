@@ -175,7 +175,7 @@ def test_one_domain_is_the_pattern_of_the_others() -> None:
     draft.set(("clusters", 0, "domain"), "odd.example.com")
     assert draft.get(("clusters", 1, "domain")) is None
     found = draft.evaluate().errors
-    assert {sections.section_of(p, draft).id for p in found} == {"domains"}
+    assert {sections.section_of(p, draft).id for p in found} == {"names"}
 
 
 @pytest.mark.parametrize(
@@ -201,11 +201,11 @@ def test_clusters_get_short_names(context: str, name: str) -> None:
         (("clusters", 0, "name"), "East!", "clusters"),
         (("platform", "chain_id"), "many", "platform"),
         (("gateway", "p2p_ports"), "9-1", "gateway"),
-        (("organizations", 1, "name"), "supplychain", "organizations"),
+        (("organizations", 1, "name"), "orgc0", "names"),
         (("organizations", 0, "besu", "validators"), 60, "organizations"),
         (("dns", "ttl"), 0, "dns"),
-        (("dns", "mode"), "rfc2136", "dns"),
-        (("name",), "No Blanks", "name"),
+        (("dns", "mode"), "rfc2136", "names"),
+        (("name",), "No Blanks", "names"),
     ],
 )
 def test_what_is_wrong_is_said_where_it_is_put_right(path: tuple[str | int, ...], value: object, section: str) -> None:
@@ -232,11 +232,51 @@ def test_a_secret_itself_is_refused_and_never_repeated() -> None:
     assert not draft.evaluate().errors
 
 
-def test_simulated_clusters_get_names_of_directions() -> None:
+@pytest.mark.parametrize(
+    ("contexts", "clusters", "organizations"),
+    [
+        (["acme-prod", "globex-prod"], ["acme-prod", "globex-prod"], ["acme", "globex"]),
+        (["acme-prod", "acme-staging"], ["acme-prod", "acme-staging"], ["acme", "acme2"]),
+        (["sandbox-1", "sandbox-2"], ["sandbox-1", "sandbox-2"], ["sandbox1", "sandbox2"]),
+        (["gke_project_europe-west1-b_prod"], ["prod"], ["org", "org2"]),
+        (["bevel-east", "bevel-west"], ["east", "west"], ["supplychain", "carrier"]),
+    ],
+)
+def test_names_come_from_the_contexts_unless_the_wizard_made_those_up(contexts, clusters, organizations) -> None:
     draft = Draft()
-    draft.pick([f"sandbox-{number}" for number in range(1, 6)])
-    names = [draft.get(("clusters", position, "name")) for position in range(5)]
-    assert names == ["east", "west", "north", "south", "cluster-5"]
+    draft.pick(contexts)
+    assert (draft.list_names("clusters"), draft.list_names("organizations")) == (clusters, organizations)
+
+
+def test_a_domain_that_begins_with_the_organization_is_a_pattern_too() -> None:
+    draft = Draft()
+    draft.pick(["acme-prod", "globex-prod"])
+    draft.set(("clusters", 0, "domain"), "acme.trade.org")
+    assert draft.get(("clusters", 1, "domain")) == "globex.trade.org"
+
+
+def test_a_draft_of_version_0_12_keeps_the_names_that_it_refers_to() -> None:
+    tree = {
+        "gateway": {},
+        "clusters": [{"context": "sandbox-1", "domain": "east.acme.org"}, {"context": "sandbox-2"}],
+        "organizations": [{}, {"cluster": "west"}],
+        "dns": {},
+    }
+    settings = {"fabric": {"channels": [{"name": "own", "participants": ["supplychain", "carrier"]}]}}
+    draft = Draft()
+    draft.restore(
+        {
+            "tree": tree,
+            "platform": "fabric",
+            "settings": settings,
+            "switches": [],
+            "is_new": True,
+            "has_exposure": False,
+        }
+    )
+    draft.restore(draft.export())
+    homes = [(one.name, one.cluster) for one in draft.evaluate().network.organizations]
+    assert homes == [("supplychain", "east"), ("carrier", "west")]
 
 
 @pytest.mark.parametrize("platform", PLATFORMS)

@@ -22,14 +22,14 @@ def propose(ledger="besu", contexts=("east", "west", "north"), **facts):
 def test_each_of_the_five_steps_has_one_question(ledger, facts):
     draft = propose(ledger, **facts)
     steps = questions.list_steps(draft)
-    assert [step.id for step in steps] == ["clusters", "platform", "gateway", "domains", "access", "review"]
+    assert [step.id for step in steps] == ["clusters", "platform", "gateway", "names", "access", "review"]
     for step in steps[1:-1]:
         assert sum(bool(field.question) and not field.advanced for field in step.list_fields(draft)) == 1
 
 
 def test_the_clusters_add_and_remove_steps():
     assert questions.find_next_step(propose(load_balancer=False), "gateway").id == "addresses"
-    assert questions.find_next_step(propose(contexts=["east"]), "gateway").id == "review"
+    assert questions.find_next_step(propose(contexts=["east"]), "names").id == "review"
 
 
 def test_a_gateway_that_was_found_is_offered_and_used_only_there():
@@ -46,16 +46,16 @@ def test_a_new_founder_keeps_its_cluster():
     draft = propose()
     draft.set(FOUNDER_CHOICE, "2")
     homes = [(each["name"], each["cluster"]) for each in draft.document()["organizations"]]
-    assert homes == [("manufacturer", "north"), ("supplychain", "east"), ("carrier", "west")]
+    assert homes == [("north", "north"), ("east", "east"), ("west", "west")]
 
 
 def test_a_second_network_gets_unused_names():
-    draft = propose(networks=("pay",), organizations=("supplychain", "carrier", "store"))
-    assert draft.list_names("organizations") == ["manufacturer", "warehouse", "bank"]
+    draft = propose(networks=("pay",), organizations=("east", "east2", "west"))
+    assert draft.list_names("organizations") == ["east3", "west2", "north"]
 
 
 def test_a_channel_follows_a_name_that_is_typed_through_another_one():
-    draft = propose("fabric", simulated=True)
+    draft = propose("fabric", ("bevel-east", "bevel-west"), simulated=True)
     draft.set(("platform", "channels"), [{"name": "own", "participants": ["supplychain", "carrier"]}])
     for end in range(1, len("carriers") + 1):
         draft.set(("organizations", 0, "name"), "carriers"[:end])

@@ -21,10 +21,11 @@ def open_preset(name, **settings):
 
 def read_rows(setup, forecast=None):
     forecast = forecast or setup.estimate(setup.draft.evaluate().network)
-    rows = {row.label: row.text for row in ReviewTable(setup.draft, forecast).rows}
-    return rows | {
+    (table,) = [row.table for row in ReviewTable(setup.draft, forecast).rows if row.table]
+    return {
         "Volumes": review_facts.describe_volumes(forecast),
-        "Clusters": review_facts.describe_clusters(forecast.network)[0],
+        "Context": table.lines[0].context,
+        "Domains": ", ".join(line.domain for line in table.lines),
     }
 
 
@@ -64,7 +65,7 @@ def test_local_clusters_replace_the_contexts_domains_and_sizes():
     assert read_rows(setup)["Volumes"] == "50 GiB per validator, 50 GiB per member"
     setup.plan_local_clusters(setup.draft.contexts)
     rows = read_rows(setup)
-    assert rows["Clusters"] == "east: context local.besu-haproxy.east"
+    assert rows["Context"] == "local.besu-haproxy.east"
     assert rows["Domains"] == "east.example.test, west.example.test"
     assert rows["Volumes"] == "2 GiB per validator, 2 GiB per member"
 

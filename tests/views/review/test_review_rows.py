@@ -4,16 +4,19 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.network.wizard.answers import ACCESS, Draft
+from bevel_tui.network.wizard.questions import SECTIONS
 from bevel_tui.network.wizard.settings import RunningSettings, find_lock, list_settings
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.views.review.review_rows import ReviewTable
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.review.review_rows import ReviewTable, draw_row
 
 OPEN_RPC = "Anyone who reaches a gateway can read the ledger and send transactions over JSON-RPC"
 
 
 def propose(ledger, access="everyone"):
     draft = Draft()
-    draft.pick(("east", "west"))
+    draft.pick(("bevel-east", "bevel-west"))
     draft.set(("platform", "type"), ledger)
     draft.set(("clusters", 0, "domain"), "east.acme.org")
     draft.set(ACCESS, access)
@@ -36,15 +39,14 @@ def test_whatever_a_running_network_locks_was_called_permanent(ledger):
 @pytest.mark.parametrize(("ledger", "own"), [("fabric", ["State database"]), ("besu", ["Consensus", "Chain ID"])])
 def test_the_permanent_rows_come_first_and_are_locked_later(ledger, own):
     draft = propose(ledger)
-    permanent = ["Network name", "Ledger", *own, "Founder", "Organizations", "Clusters", "Domains", "Keys"]
+    permanent = ["Network name", "Ledger", *own, "Keys", "Names"]
     rows = find_rows(draft)
     assert (
         [label for label, row in rows.items() if row.group == "permanent"] == permanent == list(rows)[: len(permanent)]
     )
     network = draft.evaluate().network
     draft.load(network)
-    permanent.remove("Organizations")  # others can join
-    permanent.remove("Clusters")
+    permanent.remove("Names")  # others can join
     assert [label for label, row in find_rows(draft, RunningSettings(network, draft)).items() if row.lock] == permanent
 
 
@@ -56,9 +58,17 @@ def test_a_rare_permanent_setting_gets_a_row_once_it_is_set():
 
 
 def test_the_review_says_who_must_keep_an_orderer():
-    assert (
-        find_rows(propose("fabric"))["Organizations"].text == "supplychain, carrier; supplychain must keep an orderer"
-    )
+    assert find_rows(propose("fabric"))["Names"].table.note == "supplychain must keep an orderer."
+
+
+@pytest.mark.parametrize("width", [60, 77, 150])
+def test_the_table_never_shortens_a_context(width):
+    context = "arn:aws:eks:eu-west-1:123456789012:cluster/oslo"
+    draft = propose("besu")
+    draft.pick([context, "lima"])
+    lines = [strip_styles(line) for line in draw_row(find_rows(draft)["Names"], 10, Canvas(width))]
+    assert max(map(len, lines)) <= width
+    assert "".join(lines).count(context) == 1
 
 
 @pytest.mark.parametrize(
@@ -135,6 +145,6 @@ def test_the_domain_of_a_new_cluster_can_be_entered_in_a_running_network():
     network = api.load("fabric-two-clusters")
     draft = Draft.of(network)
     running = RunningSettings(network, draft)
-    assert not find_rows(draft, running)["Domains"].has_open_fields
     draft.pick([*draft.contexts, "north"])
-    assert find_rows(draft, running)["Domains"].has_open_fields
+    fields = [field for field in SECTIONS["names"].list_fields(draft) if field.path[-1] == "domain"]
+    assert {field.path for field in fields} - running.list_locked_paths(draft, fields) == {("clusters", 2, "domain")}
