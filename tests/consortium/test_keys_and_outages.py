@@ -7,7 +7,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.errors import Code
-from bevel_tui.records.labels import SIGNING_KEY_SECRET
+from bevel_tui.records.labels import NETWORK, SIGNING_KEY_SECRET
 from bevel_tui.records.steps import ObjectRef
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
 from tests.faults.besu_scenarios import delete_namespaces
@@ -122,3 +122,17 @@ async def test_signed_bundles_are_carried_by_hand(tmp_path):
     async with start_consortium(tmp_path, describe_fabric(), None) as consortium:
         await carry_bundles_until_done(consortium)
         assert len(consortium.channels["orders"].peers) == 3
+
+
+@pytest.mark.parametrize(("is_used", "owner"), [(False, "renamed"), (True, "trade")])
+@in_virtual_time
+async def test_only_an_unused_key_follows_the_networks_new_name(is_used, owner, tmp_path):
+    async with start_consortium(tmp_path, describe_besu(PAIR)) as consortium:
+        keys = dict(consortium.keys)
+        if is_used:
+            await consortium.deploy("maker")
+        consortium.edit()["name"] = "renamed"
+        await consortium.create_key("maker")
+        views = [site.view for site in consortium.sandbox.runtime.world.sites.values()]
+        (secret,) = filter(None, (view.get("Secret", "maker-bes", SIGNING_KEY_SECRET) for view in views))
+        assert (secret["metadata"]["labels"][NETWORK], consortium.keys) == (owner, keys)

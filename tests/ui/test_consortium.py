@@ -29,7 +29,7 @@ class Operator:
         for key in keys:
             await self.pilot.press(key)
             await settle(self.pilot)
-        for _ in range(1200):
+        for _ in range(600):
             if until in " ".join(read_screen(self.pilot.app).split()):
                 return
             await self.pilot.pause(0.5)

@@ -94,7 +94,7 @@ def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
     (tmp_path / "mine.yaml").write_text("")
     with run_in_pseudo_terminal(tmp_path, "setup", "--kubeconfig", "mine.yaml") as terminal:
         terminal.wait("Take the tour")
-        terminal.keys("Down", "Down", "Enter")
+        terminal.keys("Down", "Down", "Down", "Enter")
         for text in ("to cut off", "reconnects it", "It has caught up", "to undo it", "your own network"):
             terminal.wait(text, wait_timeout=400)  # two of these wait for a whole deployment
             terminal.text("\x0e")

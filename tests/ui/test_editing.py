@@ -87,7 +87,7 @@ async def test_edits_show_their_effect_and_can_be_undone(size, snapshot, monkeyp
     async with run_app(app, size) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        await open_row(pilot, "founder")
+        await open_row(pilot, "keys")
         assert get_current_step(pilot) == "review" and find_row(app, "Permanent and locked")
         await open_setting(pilot, "period")
         await press(pilot, "end", "backspace", "7", "enter")

@@ -303,7 +303,7 @@ async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_pa
     async with run_app(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        assert app.focused.selected_row.key == "organizations" and "Namespace" not in read_screen(app)
+        assert app.focused.selected_row.key == "names" and "Namespace" not in read_screen(app)
         await pilot.press("slash", *"namesp")
         await settle(pilot)
         assert "carrier-net" in read_screen(app)

@@ -46,7 +46,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
             "○ Hyperledger Fabric",
             next_step,
             next_step,
-            "Names from the IP",
+            "None are needed",
             next_step,
             "Everyone",
             next_step,

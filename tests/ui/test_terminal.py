@@ -53,7 +53,7 @@ def start_to_review(screen: Terminal) -> None:
     for words in (
         "Ethereum for organizations",
         "Open in your firewall",
-        "Which hostnames",
+        "Who runs where?",
         "Who may connect",
     ):
         screen.keys("C-n")

@@ -7,7 +7,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.labels import SIGNING_KEY_SECRET, network_labels
+from bevel_tui.records.labels import NETWORK, SIGNING_KEY_SECRET, network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import NamespaceStep, ObjectRef
 
@@ -19,6 +19,23 @@ def _locate_secret(network: Network, organization: Organization) -> ObjectRef:
 async def read_key(client: ClusterClient, network: Network, organization: Organization) -> SigningKey | None:
     """Return an organization's key, or None if it has no usable one. Raises ApiError."""
     return SigningKey.parse(KubeObject(await client.get(_locate_secret(network, organization))).data)
+
+
+async def claim_unused_key(client: ClusterClient, network: Network, organization: Organization) -> None:
+    """Label a key and its namespace for this network, if the key was created under another name and nothing was deployed.
+
+    Otherwise, a purge would keep the namespace as that of another network. Raises ApiError.
+    """
+    ref = _locate_secret(network, organization)
+    earlier_name = KubeObject(await client.get(ref)).labels.get(NETWORK)
+    if earlier_name in (None, network.name):
+        return
+    secrets = map(KubeObject, await client.list("v1", "Secret", ref.namespace))
+    if any(secret.labels and secret.name != ref.name for secret in secrets):  # such as a Helm release
+        return
+    for target in (ObjectRef("v1", "Namespace", str(ref.namespace)), ref):
+        if KubeObject(await client.get(target)).labels.get(NETWORK) == earlier_name:
+            await client.patch(target, {"metadata": {"labels": network_labels(network.name)}})
 
 
 async def write_key(client: ClusterClient, network: Network, step: NamespaceStep, key: SigningKey) -> None:

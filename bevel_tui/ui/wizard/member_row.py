@@ -32,6 +32,7 @@ class MemberRowScreen(StepScreen):
     """Nothing changes in the cluster until the user asks for the key."""
 
     section_id = "row"
+    min_width_for_side_preview = 150  # the key must fit on one line
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Create the key, and then copy the row"),
         Binding("enter", "next", show=False, id="choice.open"),

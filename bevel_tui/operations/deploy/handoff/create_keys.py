@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.exchange.signing_keys import read_key, write_key
+from bevel_tui.clusters.exchange.signing_keys import claim_unused_key, read_key, write_key
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.model import Network, Organization
@@ -64,5 +64,7 @@ async def _change_key(
         key = existing if existing is not None and change == "create" else SigningKey.generate()
     if key is not existing:
         await write_key(access.client, network, namespace, key)
+    else:
+        await claim_unused_key(access.client, network, organization)
     is_agreed = organization.signing_key in key.public_keys
     return OrganizationKey(organization.name, key.public_keys[-1], key is not existing, is_agreed)
