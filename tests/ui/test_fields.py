@@ -73,7 +73,9 @@ async def test_tab_selects_and_typing_replaces(press: Press, monkeypatch, tmp_pa
         await at_clusters(pilot)
         await one_by_one(pilot, ("ctrl+n", "ctrl+n", "ctrl+n"))
         app.screen.query_one(Form).focus_first(("clusters", 0, "domain"))
-        await press(pilot, (*"a.org", "tab", *"west.acme.org", "shift+tab", *"east.org", "enter", *"acme.org"))
+        await press(pilot, (*"a.org", "down", *"west.acme.org", "shift+tab", "tab", *"b.org", "up", *"east.org"))
+        assert value(pilot, "clusters-1-domain") == "b.org"
+        await press(pilot, ("enter", "enter", "enter", *"acme.org"))
         assert value(pilot, "clusters-0-domain") == "east.org"
         assert setup.draft.get(("clusters", 1, "domain")) == "acme.org"
 

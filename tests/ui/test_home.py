@@ -67,7 +67,7 @@ async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tm
 
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
     async with run_app(app, (80, 24)) as pilot:
-        assert "✎ No Name  Draft" in read_screen(app) and "step 2 of 3" in read_screen(app)
+        assert "✎ No Name  Draft" in read_screen(app) and "step 2 of 4" in read_screen(app)
         await press(pilot, "enter")
         assert app.screen.section_id == "platform"
         assert setup.draft.document() == answers
@@ -82,7 +82,7 @@ async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters()
     app, _ = build_wizard(WizardOptions("~/absent", speed=1))
     async with run_app(app, (80, 24)):
         assert "No kubeconfig was found at ~/absent." in read_screen(app)
-        assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 3 · oslo" in read_screen(app)
+        assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 4 · oslo" in read_screen(app)
 
 
 def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):
@@ -269,7 +269,8 @@ async def test_the_review_warns_about_east_once_and_draws_every_counted_node(pre
     async with run_app(app, (200, 40)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        assert f"{nodes} nodes of 2 organizations" in read_screen(app)
+        (counts,) = [row.text for row in app.screen.query_one("#answers").table.rows if row.key == "nodes"]
+        assert sum(int(word) for word in counts.split() if word.isdecimal()) == nodes
         assert read_screen(app).count("○") == nodes
         assert read_screen(app).lower().count("cluster east") == 1
 

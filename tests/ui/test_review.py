@@ -159,7 +159,7 @@ async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(
             setup.draft.set(("organizations", 0, "besu", role), count)
         for key, text in (
             ("ctrl+r", "Ready to deploy"),
-            ("ctrl+n", "Access: Only pods in the cluster."),
+            ("ctrl+n", "Access: Only pods in the network's"),
             ("y", "is deployed"),
         ):
             await user.press_keys(key)

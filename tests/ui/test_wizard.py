@@ -223,7 +223,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         domain.value = "a_b"
         await press(pilot, "ctrl+n")
         assert get_current_step(pilot) == "names" and app.focused is domain
-        assert_shows(pilot, "✗ must be a DNS name")
+        assert_shows(pilot, "✗ Domain: must be a DNS name")
         domain.value = before
         await press(pilot, "ctrl+n", "enter")
         await open_row(pilot, "nodes")

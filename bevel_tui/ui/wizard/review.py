@@ -259,6 +259,8 @@ class ReviewScreen(StepScreen):
         if self._is_checking:
             badge = (" ◐ Checking…       ", "reverse")
         losses = assess_network(self._forecast.network)
+        if losses.state != "ok" and self.app.size.height >= _MIN_HEIGHT_FOR_TAB:  # the summary below has the details
+            return Content.assemble(badge, (warnings, "$warning"))
         fact = (f" {glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
         return Content.assemble(badge, fact, (warnings, "$warning"))
 
