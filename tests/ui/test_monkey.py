@@ -112,7 +112,10 @@ def at_failed_task(_monkeypatch, _folder):
     return app, lambda: app.push_screen(TaskScreen("Backup", "besu-haproxy", "bevel-tui backup", work))
 
 
-STEPS = {"clusters": "besu", "platform": "besu", "gateway": "quorum", "names": "fabric", "organizations": "fabric", "access": "besu", "review": "fabric"}  # fmt: skip
+STEPS = {
+    "clusters": "besu", "platform": "besu", "gateway": "quorum", "names": "fabric", "organizations": "fabric", "access": "besu",
+    "review": "fabric",
+}  # fmt: skip
 SNAPSHOTS = (
     sample_snapshots.healthy, sample_snapshots.with_missing_image, sample_snapshots.with_failed_job, sample_snapshots.with_unreachable_cluster,
     sample_snapshots.with_failed_checks, sample_snapshots.partitioned,
