@@ -27,7 +27,7 @@ _PINNED_PATHS = (
 )  # fmt: skip
 
 
-class Membership(NamedTuple):
+class JoiningMember(NamedTuple):
     """The user's place in a consortium, and the draft in which it made its row, if that is on this machine."""
 
     organization: str
@@ -119,18 +119,18 @@ async def write_shared_file(setup: Setup, path: Path) -> None:
     setup.shared_text = text
 
 
-def find_membership(setup: Setup, network: Network) -> Membership | None:
+def find_membership(setup: Setup, network: Network) -> JoiningMember | None:
     """Return the organization whose row was made on this machine, if the network has one."""
     for draft_id, stored in setup.drafts.read_all().items():
         draft = Draft()
         with suppress(ValueError, LookupError, TypeError, AttributeError):  # a corrupt draft is no member's
             restore_answers(draft, stored.answers, None)
             if organization := shared_preset.find_member(network, draft):
-                return Membership(organization, draft.key_place[0], draft, draft_id)
+                return JoiningMember(organization, draft.key_place[0], draft, draft_id)
     return None
 
 
-def join_network(setup: Setup, network: Network, membership: Membership) -> None:
+def join_network(setup: Setup, network: Network, membership: JoiningMember) -> None:
     """Start over with the user's own copy of the founder's file. Raise BevelError if that is invalid."""
     own_copy = shared_preset.make_own_copy(network, membership.organization, membership.context, membership.draft)
     setup.use_sandbox(False)

@@ -21,7 +21,7 @@ from bevel_tui.ui.widgets.dialog import (
     show_errors,
 )
 from bevel_tui.ui.wizard import consortium
-from bevel_tui.ui.wizard.consortium import Membership
+from bevel_tui.ui.wizard.consortium import JoiningMember
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Setup
 
@@ -34,14 +34,14 @@ def choose_membership(app: App[int], setup: Setup, network: Network, then: Calla
     Raise BevelError if there are no contexts to choose from.
     """
 
-    def join(membership: Membership) -> None:
+    def join(membership: JoiningMember) -> None:
         with show_errors(app):
             consortium.join_network(setup, network, membership)
             then()
 
     def ask_for_context(organization: str) -> None:
         dialog = ChoiceList(contexts, "", title=f"Which context has the signing key of {organization}?")
-        show_dialog(app, dialog, lambda context: join(Membership(organization, context)))
+        show_dialog(app, dialog, lambda context: join(JoiningMember(organization, context)))
 
     if membership := consortium.find_membership(setup, network):
         join(membership)

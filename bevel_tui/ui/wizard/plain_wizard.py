@@ -281,14 +281,14 @@ class PlainWizard:
             self.ask.write_line("\nWhen the founder's file arrives, run this again and choose Join a network.")
         return WizardOutcome("left")
 
-    def _ask_membership(self, network: Network) -> consortium.Membership:
+    def _ask_membership(self, network: Network) -> consortium.JoiningMember:
         names = [(one.name, one.name) for one in network.organizations]
         contexts = [(row.context, row.context) for row in api.contexts(self.setup.kubeconfig)]
         if not contexts:
             raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
         organization = self.ask.choice("Which organization is yours?", names, "")
         context = self.ask.choice(f"Which context has the signing key of {organization}?", contexts, "")
-        return consortium.Membership(organization, context)
+        return consortium.JoiningMember(organization, context)
 
     def _ask_for_partners(self) -> None:
         """Take other companies' rows until the user enters none. The keys of a trial's clusters would not last."""
