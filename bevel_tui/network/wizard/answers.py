@@ -496,6 +496,8 @@ class Draft:
         home = self._tree["organizations"].pop(index)["cluster"]
         if all(entry.get("cluster") != home for entry in self._tree["organizations"]):
             self._remove_foreign_cluster(home)
+        if not any("signing_key" in entry for entry in self._tree["organizations"]):
+            self._tree.pop("consortium", None)
         if has_proposed_count:
             self._fit_organizations(len(self.contexts))
 

@@ -31,6 +31,12 @@ def dump_shared(network: Network) -> str:
     return dump_tree(replace_fields(to_tree(network), {}, private_fields), _HEADER)
 
 
+def describe_agreement(network: Network) -> str:
+    """Return a text that changes whenever the other companies need a new file. Each has its own way to the exchange."""
+    consortium = network.consortium and network.consortium.model_copy(update={"exchange": None})
+    return dump_shared(network.model_copy(update={"consortium": consortium}))
+
+
 def needs_operator(network: Network) -> bool:
     """Return whether this is a consortium's preset that says neither who deploys it nor where."""
     is_selected = not all(organization.managed for organization in network.organizations)

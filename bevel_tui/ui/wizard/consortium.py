@@ -71,7 +71,7 @@ def must_send_file(setup: Setup) -> bool:
     network = setup.draft.evaluate().network
     if network is None or network.consortium is None or not setup.draft.has_partners:
         return False
-    return bool(list_keyless(network)) or shared_preset.dump_shared(network) != setup.shared_text
+    return bool(list_keyless(network)) or shared_preset.describe_agreement(network) != setup.agreement
 
 
 def name_shared_file(network: Network) -> Path:
@@ -111,12 +111,12 @@ async def write_shared_file(setup: Setup, path: Path) -> None:
             if draft.is_new or draft.find_answer(key_path) is None:
                 draft.set(key_path, key.public_key)
         setup.store_draft()
-    text = shared_preset.dump_shared(_require_network(draft))
+    network = _require_network(draft)
     try:
-        replace_file(path, text)
+        replace_file(path, shared_preset.dump_shared(network))
     except OSError as error:
         raise BevelError(Code.USAGE, f"Cannot write {path}: {error.strerror}.", remedy="Choose another path.") from None
-    setup.shared_text = text
+    setup.agreement = shared_preset.describe_agreement(network)
 
 
 def find_membership(setup: Setup, network: Network) -> JoiningMember | None:

@@ -174,14 +174,15 @@ class NamesForm(Form):
 
     def action_move(self, by: int) -> None:
         """Stay in the column while moving through the table."""
-        lines = [[line] if line.can_focus else list(line.query(Input)) for line in self.query(".line")]
+        lines: list[list[Widget]] = [[line] if line.can_focus else [*line.query(Input)] for line in self.query(".line")]
         focusable = [line for line in lines if line]
+        focused = self.screen.focused
         for number, line in enumerate(focusable):
-            if self.screen.focused not in line:
+            if focused is None or focused not in line:
                 continue
             if 0 <= number + by < len(focusable):
                 target = focusable[number + by]
-                self.screen.set_focus(target[min(line.index(self.screen.focused), len(target) - 1)])
+                self.screen.set_focus(target[min(line.index(focused), len(target) - 1)])
                 return
             self.screen.set_focus(line[-1 if by > 0 else 0])
             break

@@ -120,8 +120,8 @@ class Setup:
     shown: ShownEffects | None = None
     #: The locks and earlier values of the network that the answers edit, if it is known to have a ledger
     running: RunningSettings | None = None
-    #: The terms that a consortium's other companies are known to have, as the text of the file to send
-    shared_text: str = ""
+    #: The terms and keys that a consortium's other companies are known to have
+    agreement: str = ""
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
     restart_count: int = 0
     _draft: Draft | None = None
@@ -188,7 +188,7 @@ class Setup:
 
     def load(self, network: Network | None, saved: Path | None) -> None:
         """Replace the answers with those from `network`. Unlike `begin`, this continues the current draft."""
-        from bevel_tui.network.wizard.shared_preset import dump_shared
+        from bevel_tui.network.wizard.shared_preset import describe_agreement
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.file = PresetFile.read(saved) if saved is not None else None
@@ -197,7 +197,7 @@ class Setup:
         self.saved = saved
         self.consent = ()
         loaded = self.draft.evaluate().network if network is not None and network.consortium is not None else None
-        self.shared_text = "" if loaded is None else dump_shared(loaded)
+        self.agreement = "" if loaded is None else describe_agreement(loaded)
         for row in self.rows.values():
             self.draft.record_survey_row(row)
         self._saved_text = self.text() if network is not None else None
