@@ -26,7 +26,9 @@ _DEFAULT_TIMEOUT = 600.0
 @options.preset
 @options.snapshot
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks, and do not query the ledger nodes.")
-@click.option("--wait", is_flag=True, help="Wait until the network is Healthy, and then show it.")
+@click.option(
+    "--wait", is_flag=True, help="Wait until the network is Healthy. With a preset file, it need not exist yet."
+)
 @click.option("--timeout", type=options.Duration(), metavar="TIME", help="Time limit for --wait. Default: 10m.")
 @options.output("text", "wide", "json", text="wide: also show clusters, Helm releases and all risks.")
 @options.kubeconfig

@@ -34,6 +34,8 @@ NO_PLAN = "no-plan"
 #: the organization's peers cannot connect to the chaincode, or a call to it gets no response in time
 NO_RESPONSE = "no-response"
 TIMED_OUT = "timed-out"
+#: no refusal that we know: the node has failed a call twice with another error, so it may fail its clients too
+UNEXPLAINED = "unexplained"
 #: no refusal: the chaincode's definition is not committed, for example because another operator has yet to approve it
 NOT_COMMITTED = "not-committed"
 #: the logger with which a Fabric peer reports a channel that it cannot load [hyperledger/fabric: core/peer/peer.go]

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT
+from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT, UNEXPLAINED
 from bevel_tui.records.snapshot import ChangedObject, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import (
     BESU,
@@ -87,6 +87,12 @@ def test_an_address_that_this_machine_cannot_reach_is_untested_and_no_fault():
     snapshot = add_write_trials(observe_companies(), CALL, carrier=unsent)
     assert evaluate(snapshot).untested_clients == {"carrier": "no route"}
     assert (read_line(snapshot), list_roots(snapshot)) == (("ok", "yes", ""), [])
+
+
+def test_a_call_that_fails_with_an_unfamiliar_error_proves_nothing():
+    failed = replace(CALL, outcome="unasked", reason=UNEXPLAINED, detail="too many requests")
+    health = evaluate(add_write_trials(observe_companies(), CALL, carrier=failed))
+    assert (health.organizations["carrier"].answer, health.has_outage, health.is_proven) == ("unknown", False, False)
 
 
 def test_an_operator_who_reaches_none_of_its_addresses_has_tested_nothing():

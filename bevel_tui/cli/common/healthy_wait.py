@@ -24,6 +24,8 @@ from bevel_tui.views.network_state import NetworkState, are_all_healthy, evaluat
 
 #: seconds between rounds of checks, which are the only way to see that a name or a gateway has begun to work
 _CHECK_INTERVAL = 5.0
+#: The changes of several objects arrive one by one, so a state is only reported once it has lasted this long.
+_SETTLING_SECONDS = 2.0
 
 
 class WaitResult(NamedTuple):
@@ -71,11 +73,15 @@ class _Progress:
 
 async def _follow_watch(watch: Watching, name: str | None, deadline: float, progress: _Progress) -> None:
     """Return at the deadline, or when the watch has run its checks and finds the network Healthy."""
+    names: list[str] = []
+    since = 0.0
     async with limit_time(deadline - time.monotonic()), watch as watching, aclosing(watching.snapshots()) as snapshots:
         async for snapshot in snapshots:
             states = evaluate_networks(snapshot, api.diagnose(snapshot), is_asking=True)
             states = {network: state for network, state in states.items() if name in (None, network)}
-            if not are_all_healthy(states):
-                progress.report(states)
-            elif snapshot.checks:
+            if are_all_healthy(states) and snapshot.checks:
                 return
+            if names != [state.name for state in states.values()]:
+                names, since = [state.name for state in states.values()], snapshot.taken
+            if snapshot.taken - since >= _SETTLING_SECONDS and not are_all_healthy(states):
+                progress.report(states)

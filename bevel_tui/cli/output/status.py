@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.diagnosis.relations.missing_corrections import list_missing_corrections
 from bevel_tui.diagnosis.relations.open_work import find_open_work, has_exchange
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.commands import CHECK, DEPLOY, CommandAccess, bevel_tui_command
@@ -313,17 +314,9 @@ def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
 
     Security corrections come first.
     """
-    releases = {(c.cluster, r.namespace, r.name): r for c in snapshot.clusters for r in c.releases if r.revision}
     by_network = {}
     for network in snapshot.networks:
-        missing: set[tuple[bool, str]] = set()
-        for step in network.steps:
-            release = releases.get((step.cluster, step.namespace or "", step.release or ""))
-            if not release or release.network != network.name:
-                continue
-            for name, revision, is_security in step.corrections:
-                if release.revisions.get(name, 0) < revision:
-                    missing.add((not is_security, name))
+        missing = {(not one.is_security, one.name) for one in list_missing_corrections(snapshot, network)}
         if missing:
             by_network[network.name] = {name: not is_ordinary for is_ordinary, name in sorted(missing)}
     return by_network

@@ -52,6 +52,7 @@ def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iter
     is_explained = bool(faults) and (health.answer != "unknown" or has_unknown_clients)
     is_explained = is_explained or (health.is_asking and has_unknown_clients)
     is_expected = situation.state.name == "running" or (situation.state.is_unfinished and health.answer != "yes")
+    is_expected = is_expected or health.is_changing
     if not is_explained and not is_expected and health.reason not in explain_unknown_cells(board, snapshot):
         if health.reason:
             yield StatusNote(ledger.sign, health.reason)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -23,6 +23,7 @@ from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.diagnosis.health.write_tests import find_write_test
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.relations.missing_corrections import list_missing_corrections
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.client_routes import ClientRoute, choose_client_node
@@ -78,7 +79,8 @@ async def add_write_trials(
     health = evaluate_health(snapshot, network)
     trials = _keep_trials(earlier, health, is_quiet=is_quiet)
     states = [state for state in _list_client_nodes(health) if _identify_node(state) not in trials]
-    tester = _WriteTester(test, health, measure_clock_offsets(snapshot), read_access, SharedResults())
+    uncorrected = {one.step_id for one in list_missing_corrections(snapshot, network) if one.name == test.correction}
+    tester = _WriteTester(test, health, uncorrected, measure_clock_offsets(snapshot), read_access, SharedResults())
     try:
         trials |= dict(zip(map(_identify_node, states), await gather_all(map(tester.try_node, states)), strict=True))
     finally:
@@ -136,6 +138,8 @@ class _WriteTester:
 
     test: WriteTest
     health: Health
+    #: the IDs of the nodes that lack the test's correction
+    uncorrected: Container[str]
     clock_offsets: Mapping[str, float]
     read_access: Callable[[], Awaitable[ClientAccess]]
     shared: SharedResults[Any]
@@ -169,6 +173,8 @@ class _WriteTester:
         links = (link for link in self.health.broken_links if link.state.node.organization == organization)
         if self.health.is_changing:
             raise NotAskedError("skipped", "a bevel-tui run is changing the network")
+        if state.node.id in self.uncorrected:
+            raise NotAskedError("skipped", f"the test needs the correction {self.test.correction}")
         if organization in self.health.blocked or any(link.holds_up_peer for link in links):
             raise NotAskedError("skipped", "a fault on their path had already been found")
 

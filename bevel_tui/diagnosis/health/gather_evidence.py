@@ -98,9 +98,6 @@ def list_untested(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     if reads:
         senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)
         yield f"connections from {senders} to other organizations ({quote(reads[0].detail)})"
-    for answer in snapshot.answers:
-        if (answer.program, answer.state) == (DIRECTORY, "unasked"):
-            yield f"the network map ({quote(answer.detail)})"
     unread = [one for one in list_configurations(snapshot, network.name) if one.unread]
     if unread:
         subjects = (f"chaincode {one.contract}" if one.contract else f"channel {one.channel}" for one in unread)
@@ -209,7 +206,9 @@ def _list_obstacles(
         reason = setting.reason[:1].lower() + setting.reason[1:]
         yield Obstacle(reason, setting.organization, configuration.channel)
     for answer in snapshot.answers:
-        if (answer.program, answer.state) == (DIRECTORY, "answers") and answer.detail:
+        if (answer.program, answer.state) == (DIRECTORY, "unasked"):
+            yield Obstacle(f"the network map could not be read ({quote(answer.detail)})", is_unconfirmed=True)
+        elif answer.program == DIRECTORY and answer.detail:
             yield Obstacle(answer.detail, is_unconfirmed=True)
     if health.stuck_pools:
         yield Obstacle(describe_stuck_pools(health.stuck_pools), is_unconfirmed=True)

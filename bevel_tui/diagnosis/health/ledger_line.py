@@ -103,7 +103,7 @@ def _build_summary(health: Health, total: CheckResult) -> str:
 
 def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> CheckResult:
     remedy = line.advice or advise("To find the cause, run ", DIAGNOSE, ".")
-    if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not query chaincodes
+    if any(broken.link == "chaincode" for broken in health.broken_links):
         remedy = advise(
             "To see whether the peer can connect to its chaincode server, run ",
             bevel_tui_command(network.name, "diagnose"),

@@ -27,7 +27,7 @@ def report_partner_gateways(code: str, network: NetworkFacts, health: Health) ->
         is_closed = any(failure.outcome in UNCONNECTED for failure in failures)
         symptom = "accepts no connections" if is_closed else "passes on no requests"
         parts = "gateway and load balancer" if is_closed else "gateway and peers"
-        cause = f"The gateway of {owners} in {cluster} {symptom} from {origins}, although other clusters do."
+        cause = f"The gateway of {owners} in {cluster} {symptom} from {origins}, although other clusters can be reached from there."
         ports = join_names(sorted({str(failure.port) for failure in failures if failure.port}))
         remedy = (
             f"Ask the operator of {owners} to check their {parts}. If those work for others, a firewall or a source range "

@@ -118,8 +118,8 @@ class StoredHistory:
     failed_checks: str | None = None
     #: the result of `read_backup_records`
     backups: Mapping[str, float] = field(default_factory=dict, compare=False)
-    #: whether the last test of one of the cluster's links has failed
-    has_blocked_link: bool = field(default=False, compare=False)
+    #: the clusters that this one's pods could not reach in their last test, including those that have left since
+    blocked_targets: frozenset[str] = field(default=frozenset(), compare=False)
 
     @property
     def is_cleaned_up(self) -> bool:
@@ -330,13 +330,13 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
         former_name,
         failed_checks,
         read_backup_records(applied),
-        _has_blocked_link(applied),
+        _list_blocked_targets(applied),
     )
 
 
-def _has_blocked_link(inventory: KubeObject) -> bool:
+def _list_blocked_targets(inventory: KubeObject) -> frozenset[str]:
     tests = (parse_link_test(text) for key, text in inventory.annotations.items() if key.startswith(LINK_TEST))
-    return any(test is not None and test.result.status == "failed" for test in tests)
+    return frozenset(test.result.cluster for test in tests if test is not None and test.result.status == "failed")
 
 
 @functools.lru_cache(maxsize=16)

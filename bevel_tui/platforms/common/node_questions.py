@@ -92,12 +92,13 @@ class WriteTest(NamedTuple):
     """The part of a transaction that writes nothing, as an application sends it to the endpoint with this `probe`.
 
     `ask` finds the node's other trials in the session's `earlier`. It raises NotAskedError, ProbeError or OSError if it
-    cannot send its requests.
+    cannot send its requests. On a node that lacks the `correction`, the test could do harm, so it is not made.
     """
 
     probe: str
     stage: TrialStage
     ask: Callable[[QuestionSession, ClientRoute], Awaitable[Sequence[ClientTrial]]]
+    correction: str = ""
 
 
 @dataclass(frozen=True, slots=True)

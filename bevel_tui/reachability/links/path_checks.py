@@ -20,7 +20,6 @@ from bevel_tui.records.remedy import make_remedy
 from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathTrace
 from bevel_tui.text.name_syntax import is_ip
 
-PATH = PATH_CHECK
 POD = "cluster-pod"
 #: the outcomes that have another word in a `HOST_FACT`
 _HOST_WORDS = {"silent": "timeout", "certificate": "other"}
@@ -43,7 +42,7 @@ def evaluate_paths(
     for gateway in gateways:
         if report.probe_log is None or not gateway.probes:
             result = _make_result(
-                PATH, report, gateway.target.cluster, f"not checked: {report.skipped or gateway.reason}"
+                PATH_CHECK, report, gateway.target.cluster, f"not checked: {report.skipped or gateway.reason}"
             )
             # A summary counts the hostnames in these facts, so it must know about the untested ones.
             yield result.model_copy(update={"facts": _list_untested_hosts(gateway)}) if report.probe_log else result
@@ -105,7 +104,7 @@ def _describe_path(report: PodReport, gateway: PathTarget, reports: Sequence[Pod
     if unanswered := [probe.host for probe in gateway.probes if _is_unanswered(probe, log)]:
         facts[UNANSWERED_FACT] = " ".join(unanswered)
     remarks = tuple(_list_other_addresses(log, gateway))
-    result = result.model_copy(update={"id": PATH, "facts": facts, "evidence": (*result.evidence, *remarks)})
+    result = result.model_copy(update={"id": PATH_CHECK, "facts": facts, "evidence": (*result.evidence, *remarks)})
     if link.state == "blocked":
         return _describe_blocked_path(result, link, gateway.local)
     may_use_private_address = target.facts.is_forwarded and report.cluster == target.cluster

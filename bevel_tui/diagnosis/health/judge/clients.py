@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.diagnosis.health.client_trials import list_trials
+from bevel_tui.diagnosis.health.client_trials import list_trials, list_write_trials
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_unqueried
 from bevel_tui.diagnosis.health.model import (
@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.client_routes import choose_client_node
 from bevel_tui.platforms.common.naming import is_server_of
 from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.records.client_trials import UNEXPLAINED
 
 #: the request steps that complete the submission of a transaction
 _SUBMISSION_STEPS = frozenset({"ordering", "pool"})
@@ -70,6 +71,7 @@ def judge_clients(
     verdicts += _list_obstacles(evidence, entries)
     verdicts += _list_failing_requests(evidence, used)
     verdicts.append(_judge_entry_nodes(evidence, used))
+    verdicts += _list_unexplained_errors(used[0])
     verdicts += _list_failed_servers(evidence, quorums, used[0])
     return min(*verdicts, YES, key=rank_availability)
 
@@ -78,6 +80,13 @@ def _list_used_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Sequen
     """Return the nodes that clients use. On the ledgers that we ask as a client, `connect` gives ours only one."""
     is_asked = evidence.metrics is not None or any(map(list_trials, evidence.nodes))
     return [choose_entry_node(entries)] if is_asked and entries[0].node.managed else entries
+
+
+def _list_unexplained_errors(entry: NodeState) -> Iterator[Availability]:
+    """Yield an "unknown" for each of our calls that a node has failed, unless it had only just started."""
+    for trial in list_write_trials(entry):
+        if trial.reason == UNEXPLAINED and entry.settled <= trial.asked:
+            yield Availability("unknown", trial.detail)
 
 
 def _list_failed_servers(

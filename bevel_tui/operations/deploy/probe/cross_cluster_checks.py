@@ -89,7 +89,8 @@ def _should_check_inside(ctx: RunContext) -> bool:
     vantage = ctx.options.vantage
     if vantage is not None:
         return vantage != "here"
-    if any(records.has_blocked_link for records in ctx.proposal.running.records.values()):
+    clusters = {cluster.name for cluster in ctx.proposal.network.clusters}
+    if any(records.blocked_targets & clusters for records in ctx.proposal.running.records.values()):
         return True
     return bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters or ctx.checks.failed_marks)
 

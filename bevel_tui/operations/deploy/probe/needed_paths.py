@@ -16,9 +16,9 @@ from bevel_tui.operations.deploy.probe.check_step import is_served_by
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.links.path_checks import PATH, evaluate_paths
+from bevel_tui.reachability.links.path_checks import evaluate_paths
 from bevel_tui.reachability.links.path_targets import describe_gateways
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import PATH_CHECK, CheckResult
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep, Step
@@ -70,7 +70,7 @@ async def _test_paths(ctx: RunContext, step: ReleaseStep, checks: Sequence[Check
     paths = {}
     if probes and ctx.options.vantage != "here":
         report = await ctx.tools.reach.probe_inside(ctx.access(step), str(step.namespace), probes)
-        paths = {result.cluster: result for result in evaluate_paths(report, gateways) if result.id == PATH}
+        paths = {result.cluster: result for result in evaluate_paths(report, gateways) if result.id == PATH_CHECK}
     failures = map(_choose_failure, map(paths.get, endpoints), local_results)
     return [failure for failure in failures if failure is not None]
 

@@ -19,8 +19,9 @@ from bevel_tui.platforms.fabric.health.client_identities import list_client_name
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer
 from bevel_tui.platforms.fabric.names import chaincodes, channels, has_system_channel
+from bevel_tui.reachability.protocols import grpc
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
-from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT, ClientTrial
+from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT, UNEXPLAINED, ClientTrial
 from bevel_tui.system.tasks import gather_or_stop
 
 #: The contract API has this function in every language. Any other chaincode responds with an error of its own.
@@ -33,6 +34,8 @@ _REPEAT_SECONDS = 1.0
 #: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go, core/aclmgmt]
 _NOT_INSTALLED = "no peers available to evaluate"
 _NOT_INITIALIZED = "has not been initialized"
+#: how the Gateway service quotes a chaincode's own error. A peer's limit on concurrent requests has the same status.
+_CHAINCODE_RESPONSE = "chaincode response "
 _DENIED_BY_POLICY = "failed evaluating policy"
 
 
@@ -60,11 +63,11 @@ def _list_blank_trials(session: QuestionSession) -> Iterator[ClientTrial]:
 
 
 async def _try_repeatedly(session: QuestionSession, connection: GrpcConnection, blank: ClientTrial) -> ClientTrial:
-    """Repeat a refused call once, unless it has timed out: a peer commits no block while a call is waiting."""
+    """Repeat a failed call once, unless it has timed out: a peer commits no block while a call is waiting."""
     name, signer = await _choose_signer(session, blank.channel)
     blank = replace(blank, signer=name, asked=time.time())
     trial = await _try_once(session, connection, blank, signer)
-    if trial.outcome != "refused" or trial.reason == TIMED_OUT:
+    if trial.reason not in (NOT_WRITER, NO_RESPONSE, UNEXPLAINED):
         return trial
     await session.pause(_REPEAT_SECONDS)
     trial = await _try_once(session, connection, blank, signer)
@@ -93,18 +96,26 @@ async def _try_once(
     is_own = error is None or _NOT_INSTALLED not in error.message
     if not is_own:
         error = await _evaluate(session, connection, replace(proposal, endorsers=()), signer)
-    if error is None or error.status == Status.UNKNOWN:  # the chaincode's own error
+    if error is None or (error.status == Status.UNKNOWN and _CHAINCODE_RESPONSE in error.message):
         return replace(blank, outcome="accepted")
     detail = next(iter(messages.read_refusals(error.details)), error.message)
     if _DENIED_BY_POLICY in detail:
         return replace(blank, outcome="refused", reason=NOT_WRITER, detail=detail, refusals=1)
+    if error.status == Status.DEADLINE_EXCEEDED and not await _is_responding(session, connection):
+        return replace(blank, reason="unreachable", detail="the connection from this machine to the peer has stalled")
     if is_own and blank.contract and error.status == Status.DEADLINE_EXCEEDED:
         return replace(blank, outcome="refused", reason=TIMED_OUT, detail=detail, refusals=1)
     if is_own and blank.contract and error.status == Status.ABORTED and _NOT_INITIALIZED not in detail:
         return replace(blank, outcome="refused", reason=NO_RESPONSE, detail=detail, refusals=1)
     if error.status == Status.UNIMPLEMENTED:
         return replace(blank, reason="disabled", detail="the peer's Gateway service is disabled")
-    return replace(blank, reason="unexpected", detail=f"a call on channel {blank.channel} failed ({detail})")
+    return replace(blank, reason=UNEXPLAINED, detail=f"a call on channel {blank.channel} failed ({detail})")
+
+
+async def _is_responding(session: QuestionSession, connection: GrpcConnection) -> bool:
+    """Return whether the peer responds to a request that no chaincode can hold up. An error is a response too."""
+    (result,) = await connection.call_all(grpc.PATH, [b""], session.seconds)
+    return not isinstance(result, GrpcError) or result.status not in (Status.DEADLINE_EXCEEDED, Status.UNAVAILABLE)
 
 
 async def _evaluate(

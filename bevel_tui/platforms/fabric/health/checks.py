@@ -88,7 +88,8 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
 
 
 _TIMED_OUT = ClientTrial("channel", "unasked", detail="the peer gave no result in time", reason="cluster-error")
-_WRITE_TEST = WriteTest("fabric-grpc", "call", call_chaincodes)
+#: Without that correction, one call to a chaincode that does not start blocks the peer's commits for five minutes.
+_WRITE_TEST = WriteTest("fabric-grpc", "call", call_chaincodes, "chaincode-start-timeout")
 
 
 async def _ask_as_client(session: QuestionSession) -> NodeReply:
