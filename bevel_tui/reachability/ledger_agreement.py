@@ -19,11 +19,12 @@ TWO_LEDGERS = (
 _COMPARED = (("genesis", "genesis block", "ledger-other-genesis"), ("chain-id", "chain ID", "ledger-other-chain"))
 
 
-def compare_ledgers(results: Sequence[CheckResult], cluster: str) -> list[CheckResult]:
+def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     """Compare one cluster's nodes with the nodes of all clusters in `results`.
 
     Return an empty list if there is nothing to compare.
     """
+    results = list(results)
     answers = [result for result in list_protocol_results(results) if "chain-id" in result.facts]
     own_answers = [answer for answer in answers if answer.cluster == cluster]
     if not own_answers or len(answers) < 2:

@@ -80,7 +80,7 @@ def list_first_options(path: str) -> list[str]:
 @pytest.mark.parametrize(
     ("command", "options"),
     [
-        pytest.param("status", ["--preset", "--output"], id="status"),
+        pytest.param("status", ["--preset", "--wait", "--timeout", "--output"], id="status"),
         pytest.param(
             "deploy", ["--preset", "--sandbox", "--local", "--timeout", "--wait", "--yes", "--output"], id="deploy"
         ),

@@ -55,7 +55,9 @@ def test_no_block_is_awaited_from_a_chain_that_is_known_to_have_stopped(age, is_
 def test_a_network_that_a_run_changes_keeps_its_readings(monkeypatch):
     monkeypatch.setattr("bevel_tui.diagnosis.health.evaluate.is_run_active", lambda *_: True)
     network = describe_network(*BESU)
-    health = evaluate_health(take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(300, 300))), network)
+    snapshot = take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
+    without_blocks = tuple(replace(figures, height=0) for figures in snapshot.ledgers)
+    health = evaluate_health(replace(snapshot, ledgers=without_blocks), network)
     assert health.is_changing and health.channels[""].peers
     assert not _can_skip_block_wait(health)
 
