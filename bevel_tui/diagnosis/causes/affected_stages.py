@@ -46,9 +46,10 @@ def list_link_stages(broken: BrokenLink) -> Stages:
 
 def list_outage_stages(health: Health) -> Stages:
     """Return the stages at which a setting could have stopped a ledger. There are none if it needs nodes that are down."""
-    if any(state.state != "ready" for state in health.failed_nodes) or health.failed_links or health.dns_failures:
+    if any(state.state != "ready" for state in health.failed_nodes):
         return frozenset()
-    stages = frozenset[AffectedStage]().union(*map(list_link_stages, health.broken_links))
-    if health.is_consensus_down:
-        return stages | {"connect", "order"}
-    return stages or _ENDORSEMENT
+    if health.failed_links or health.dns_failures or health.gateway_faults:
+        return frozenset()
+    if health.is_consensus_down:  # that alone explains the failures at the other stages
+        return frozenset({"order"})
+    return frozenset[AffectedStage]().union(*map(list_link_stages, health.broken_links)) or _ENDORSEMENT

@@ -98,7 +98,7 @@ _EFFECTS = {
     "Endpoints": _Effect(("submit", "deliver"), _loses_item),
     "OrdererAddresses": _Effect(("submit", "deliver"), _loses_item),
     "AnchorPeers": _Effect(("connect", "endorse"), _loses_item),
-    "members": _Effect(_IDENTITY, _loses_item),
+    "members": _Effect((*_IDENTITY, "order"), _loses_item),  # an organization takes its orderers' TLS roots with it
     "Capabilities": _Effect(("endorse", "order", "deliver", "validate")),
     "Readers": _Effect(("connect", "endorse", "deliver")),
     "Writers": _Effect(("endorse", "submit", "deliver")),
