@@ -18,7 +18,8 @@ OWN_WORKERS = {
     "uses show_activity for the part that the user waits for": "clusters._switch_source ledger_screen.on_mount "
     "start._watch_networks overview_screen.on_mount",
     "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs log_pane._read_log pulse_panel.draw",
-    "nobody waits for it": "demo._update_progress dialog.on_mount ledger_screen.on_mount start._warm_up",
+    "nobody waits for it": "demo._update_progress demo._update_progress "
+    "dialog.on_mount ledger_screen.on_mount start._warm_up",
     "a run has its own screen": "session.__init__",
 }
 #: Event handlers and actions that only await widgets. Awaiting anything slower there would freeze the screen.

@@ -77,7 +77,7 @@ async def test_the_screen_has_the_cells_that_status_prints_and_describes_each(pa
         assert all(column.footer in text for column in board.columns)
         assert {topic.chain.key for topic in screen.cursor.causes} == {chain.key for chain in situation.chains}
         for topic in screen.cursor.causes:
-            assert len(draw_cause(topic.chain, topic.number, situation, Canvas(78))) <= 3
+            assert len(draw_cause(topic.chain, topic.number, situation, Canvas(78))) <= 5  # two are for the risk
             assert topic.address is None or re.search(rf"\b{topic.number}\b", shown[topic.address])
         for topic in screen.cursor.topics:
             screen._select(topic)
