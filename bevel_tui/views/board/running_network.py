@@ -124,6 +124,8 @@ def _describe_ledger(health: Health) -> str:
     answer = describe_answer(health)
     if health.answer == "yes":
         return f"{answer}, but not from {join_names(health.blocked, most=3)}" if health.blocked else answer
+    if health.answer == "unknown" and health.blocked and not health.is_joined:
+        return f"is not accepting transactions from {join_names(health.blocked, most=3)}"
     if health.is_joined and health.is_only_syncing:
         return "is catching up with the chain"
     if health.answer == "no" and health.may_work_elsewhere:
