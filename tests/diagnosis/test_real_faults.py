@@ -65,7 +65,6 @@ FIRST_CAUSES = {
     "fabric-lost-database": "FAB-STATE nodes bank/peer0",
     "fabric-two-endorsers.snapshot": "WL-ZERO nodes bank/peer0",
     "fabric-their-gateway-stopped": "NET-PARTITION gateway east",
-    # stored without measurements, because the machine that recorded it was out of CPU
     "fabric-their-orderers-stopped": "LEDGER-OUTAGE nodes maker/orderer1 bank/orderer-bank-1",
     "fabric-their-servers-hung": "LEDGER-REQUESTS nodes maker/peer0",
     "fabric-their-servers-stopped": "LEDGER-REQUESTS nodes maker/peer0",

@@ -178,6 +178,9 @@ class LedgerCauses:
 
     def _may_be_overloaded(self, symptom: FindingDraft) -> bool:
         """Load makes a node slow. It doesn't make it refuse requests, or delay commits at a node that keeps up."""
+        missed = self.health.missed_nodes
+        if symptom.code == OUTAGE and missed and all(state.is_external for state in missed):
+            return False  # our own voters respond, and our machines do not slow down the others'
         links = self.list_described_links(symptom)
         if symptom.code == OUTAGE and not self.health.is_consensus_down:
             links = list(self.health.broken_links)
