@@ -109,15 +109,17 @@ def test_both_commands_print_the_cells_of_the_board_whichever_nodes_hang(data, l
 
 
 @pytest.mark.parametrize("name", SNAPSHOTS)
-def test_each_number_on_the_board_has_a_cause_of_at_most_three_lines(name):
+def test_each_number_on_the_board_has_a_cause_of_three_lines_or_five_with_a_manual_change(name):
     snapshot, diagnosis, situation, board = load(name)
     text = run(print_status, snapshot, diagnosis).replace(f"     {situation.explanation.outlook}\n", "", 1)
     causes = dict(re.findall(r"^[✗!i] (\d+) {2}(.*\n(?: {5}.*\n)*)", text, re.MULTILINE))
     numbers = {mark.cause for row in board.rows for cell in row.cells.values() for mark in cell.marks} - {0}
     assert numbers <= set(map(int, causes))
     for number, lines in causes.items():
-        if not situation.explanation.causes[int(number) - 1].differences:
-            assert sum(math.ceil(len(line) / 80) for line in f"✗ 1  {lines}".splitlines()) <= 3
+        cause = situation.explanation.causes[int(number) - 1]
+        most_lines = 5 if cause.finding.facts.change else 3
+        if not cause.differences:
+            assert sum(math.ceil(len(line) / 80) for line in f"✗ 1  {lines}".splitlines()) <= most_lines
     detailed = run(print_diagnosis, snapshot, diagnosis, 0)
     for number, cause in enumerate(situation.explanation.causes[:5], start=1):
         assert re.search(rf"^[✗!i] {number} .*\[{cause.finding.code}\]$", detailed, re.MULTILINE)

@@ -29,6 +29,7 @@ AWAITING_HANDLERS = {
     "demo": "action_quit",
     "form": "on_more_toggled",
     "key_order": "action_act_like on_event",
+    "names": "action_submit on_partner_line_removed on_paste_field_entered",
     "organizations": "_edit_selected action_add action_move "
     "action_remove action_spread action_tab on_mount on_tab_chosen",
     "review": "action_more",
