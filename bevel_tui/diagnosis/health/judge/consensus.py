@@ -303,6 +303,9 @@ class ConsensusJudge:
         symptom = f"the latest {self._evidence.block_noun} is {_format_age(block_age)} old"
         if self._evidence.metrics is None and {report.figures.height for report in settled} == {0}:
             symptom = f"there is no {self._evidence.block_noun} yet"
+            started = max(report.source.ready_since for report in settled)
+            if not self._evidence.is_overdue(self._evidence.now - started):
+                return Availability("unknown", symptom)
         return Availability("no", _join_clauses(symptom, self._describe_outsiders() or self._explain_halt()))
 
     def _judge_leaderless(self) -> Availability:
