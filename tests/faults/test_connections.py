@@ -18,6 +18,7 @@ from bevel_tui.clusters.kube import transport
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.chain_id import with_chain_id
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
@@ -207,6 +208,7 @@ def repository(testbed: FaultTestbed) -> LoopbackServer:
 async def test_a_chart_repository_that_goes_away(testbed: FaultTestbed) -> None:
     # these charts have only what the patches of the open form with Bevel's defaults look for
     testbed.network = with_open_defaults(testbed.network).model_copy(update={"defaults": 2024, "access": "public"})
+    testbed.network = with_chain_id(testbed.network, 1337)  # their genesis has no chain ID of its own
     charts = repository(testbed)
     url = f"http://{charts.host}"
     try:
