@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, ReleaseState, Snapshot
 
 
 class MissingCorrection(NamedTuple):
@@ -18,7 +18,7 @@ class MissingCorrection(NamedTuple):
 
 def list_missing_corrections(snapshot: Snapshot, network: NetworkFacts) -> Iterator[MissingCorrection]:
     """Yield the corrections of each installed release. Nothing is known about releases that could not be read."""
-    releases = {}
+    releases: dict[tuple[str, str, str], ReleaseState] = {}
     for cluster in snapshot.clusters:
         own = (release for release in cluster.releases if release.revision and release.network == network.name)
         releases |= {(cluster.cluster, release.namespace, release.name): release for release in own}
