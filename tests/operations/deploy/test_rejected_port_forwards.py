@@ -19,5 +19,7 @@ async def test_a_rejected_port_forward_is_not_blamed_on_the_peer(deployed, statu
         cluster.faults.append(reject)
     view = RunView.of([event async for event in api.check(deployed.network, deployed.options)])
     (verdict,) = [check for check in view.checks if check.id == "ledger-works"]
-    assert (verdict.status, verdict.facts["answer"]) == ("skipped", "unknown")
-    assert verdict.facts["untested"].startswith("requests as a client of supplychain and carrier, because ")
+    assert (verdict.status, verdict.facts["answer"]) == ("ok", "yes"), (
+        "the applications' own route needs no forwarded port"
+    )
+    assert "connections from supplychain and carrier to other organizations" in verdict.facts["untested"]
