@@ -22,4 +22,4 @@ async def test_a_rejected_port_forward_is_not_blamed_on_the_peer(deployed, statu
     assert (verdict.status, verdict.facts["answer"]) == ("ok", "yes"), (
         "the applications' own route needs no forwarded port"
     )
-    assert "connections from supplychain and carrier to other organizations" in verdict.facts["untested"]
+    assert verdict.facts["untested"].startswith("the configuration of channel allchannel (")
