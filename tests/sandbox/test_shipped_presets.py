@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.records.network_record import FIRST_DEPLOYMENT, UNFINISHED
 from bevel_tui.records.steps import ObjectRef
 from tests.marks import repeat_except
 from tests.memory_transport import connect_in_memory
@@ -74,7 +75,7 @@ async def _preset(tmp_path: Path, preset: str) -> None:
 class Watched:
     """A watch over the clusters of a rehearsal, from its beginning until some minutes after its end.
 
-    While it is entered the network's Lease is held, as by a deployment.
+    While it is entered the network's Lease is held and its inventory is marked, as by a first deployment.
     """
 
     def __init__(self, run: PlanRunner) -> None:
@@ -86,11 +87,13 @@ class Watched:
 
     async def __aenter__(self) -> None:
         await self._lease(create=True)
+        await self._mark_inventory(FIRST_DEPLOYMENT)
         self._tasks = [asyncio.create_task(self._renew()), asyncio.create_task(self._diagnose())]
 
     async def __aexit__(self, *error: object) -> None:
         renewing, looking = self._tasks
         renewing.cancel()
+        await self._mark_inventory(None)
         for client in self.run.box.clients.values():
             await client.delete(ObjectRef("coordination.k8s.io/v1", "Lease", self.name, "bevel-tui"))
         self._between = QUIET
@@ -110,6 +113,11 @@ class Watched:
                 self.diagnoses += 1
                 assert snapshot.networks
                 self.wrong |= {(f.code, f.cluster, f.name, f.cause) for f in api.diagnose(snapshot).findings}
+
+    async def _mark_inventory(self, mark: str | None) -> None:
+        inventory = ObjectRef("v1", "ConfigMap", self.name, "bevel-tui")
+        for client in self.run.box.clients.values():
+            await client.patch(inventory, {"metadata": {"annotations": {UNFINISHED: mark}}})
 
     async def _renew(self) -> None:
         while True:
