@@ -16,8 +16,10 @@ from bevel_tui.clusters.ca_certificates import read_trusts
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.node_querier import NodeStart, identify_answer, identify_start
 from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, measure_clock_offsets, open_node
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.judge.clients import choose_entry_node
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.rejection_causes import select_mismatches
 from bevel_tui.diagnosis.health.write_tests import find_write_test
@@ -26,7 +28,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.relations.missing_corrections import list_missing_corrections
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.client_routes import ClientRoute, choose_client_node
+from bevel_tui.platforms.common.client_routes import ClientRoute
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, WriteTest
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.address_families import choose_address
@@ -44,8 +46,6 @@ from bevel_tui.text.name_syntax import is_ip
 HUNG_CONTRACT_SECONDS = 120.0
 _LOG_LINES = 200
 _MAX_CONCURRENT_TRIALS = 16
-#: a node's organization, release and start
-_Start = tuple[str, str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,26 +78,18 @@ async def add_write_trials(
         snapshot = replace(snapshot, answers=tuple(map(_drop_write_trials, snapshot.answers)))
     health = evaluate_health(snapshot, network)
     trials = _keep_trials(earlier, health, is_quiet=is_quiet)
-    states = [state for state in _list_client_nodes(health) if _identify_node(state) not in trials]
+    states = [state for state in _list_client_nodes(health) if identify_start(state) not in trials]
     uncorrected = {one.step_id for one in list_missing_corrections(snapshot, network) if one.name == test.correction}
     tester = _WriteTester(test, health, uncorrected, measure_clock_offsets(snapshot), read_access, SharedResults())
     try:
-        trials |= dict(zip(map(_identify_node, states), await gather_all(map(tester.try_node, states)), strict=True))
+        trials |= dict(zip(map(identify_start, states), await gather_all(map(tester.try_node, states)), strict=True))
     finally:
         await tester.shared.close()
     answers = []
     for answer in snapshot.answers:
-        own = () if answer.partner or answer.network != network.name else trials.pop(_identify_answer(answer), ())
+        own = () if answer.partner or answer.network != network.name else trials.pop(identify_answer(answer), ())
         answers.append(replace(answer, trials=(*answer.trials, *own)) if own else answer)
     return replace(snapshot, answers=tuple(answers))
-
-
-def _identify_node(state: NodeState) -> _Start:
-    return state.node.organization, state.node.release, state.start
-
-
-def _identify_answer(answer: ProcessQueryResult) -> _Start:
-    return answer.organization, answer.node, answer.start
 
 
 def _drop_write_trials(answer: ProcessQueryResult) -> ProcessQueryResult:
@@ -106,18 +98,18 @@ def _drop_write_trials(answer: ProcessQueryResult) -> ProcessQueryResult:
 
 def _keep_trials(
     earlier: Sequence[ProcessQueryResult], health: Health, *, is_quiet: bool
-) -> dict[_Start, Sequence[ClientTrial]]:
+) -> dict[NodeStart, Sequence[ClientTrial]]:
     """Return the trials that are not due again. A contract's server that has started since its timeout is tried at once."""
     servers = group_pairs(
         (one.node.organization, one.ready_since) for one in health.nodes if one.node.role == "chaincode"
     )
-    kept: dict[_Start, Sequence[ClientTrial]] = {}
+    kept: dict[NodeStart, Sequence[ClientTrial]] = {}
     for answer in earlier:
         trials = [trial for trial in answer.trials if trial.address]
         oldest = max((time.time() - HUNG_CONTRACT_SECONDS, *servers.get(answer.organization, ())))
         is_hung = any(trial.reason == TIMED_OUT and trial.asked > oldest for trial in trials)
         if is_hung or (is_quiet and {trial.outcome for trial in trials} == {"accepted"}):
-            kept[_identify_answer(answer)] = trials
+            kept[identify_answer(answer)] = trials
     return kept
 
 
@@ -125,8 +117,7 @@ def _list_client_nodes(health: Health) -> list[NodeState]:
     """Return the node that each of our organizations' applications use, if it has been queried."""
     states = []
     for organization in health.organizations:
-        own = {state.node.release: state for state in health.nodes if state.node.organization == organization}
-        state = own[choose_client_node(own)]
+        state = choose_entry_node([state for state in health.nodes if state.node.organization == organization])
         if state.node.managed and state.answers:
             states.append(state)
     return states

@@ -173,9 +173,13 @@ async def _read_client_access(watching: CheckedClusters, name: str) -> ClientAcc
     network = next((one for one in watching.running_networks() if one.name == name), None)
     if network is None:
         raise NotAskedError("skipped", "the network is not running")
-    recorded_state = read_recorded_state(network, watching.founding(name))
-    plan = omit_pending_changes(watching.planner(network, recorded_state), recorded_state, watching.planner)
-    return ClientAccess(network, plan.endpoints, await open_own_clusters(watching, network))
+    endpoints = _plan_running_network(watching, network).endpoints
+    return ClientAccess(network, endpoints, await open_own_clusters(watching, network))
+
+
+def _plan_running_network(watching: CheckedClusters, network: Network) -> Plan:
+    recorded_state = read_recorded_state(network, watching.founding(network.name))
+    return omit_pending_changes(watching.planner(network, recorded_state), recorded_state, watching.planner)
 
 
 async def _refuse_client_access() -> ClientAccess:
@@ -336,9 +340,7 @@ class _WatchRound(CheckRound):
 
     @cached_property
     def _plan(self) -> Plan:
-        planner = self._watching.planner
-        recorded_state = read_recorded_state(self._network, self._watching.founding(self.network_name))
-        return omit_pending_changes(planner(self._network, recorded_state), recorded_state, planner)
+        return _plan_running_network(self._watching, self._network)
 
     async def run(self) -> None:
         """Run the shares of the managed clusters that are connected."""

@@ -16,6 +16,7 @@ from dataclasses import replace
 from bevel_tui.platforms.common.client_routes import ClientRoute
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.health.client_identities import list_client_names, read_valid_signer
+from bevel_tui.platforms.fabric.health.harmless_queries import NOT_INITIALIZED, NOT_INSTALLED, propose_query
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer
 from bevel_tui.platforms.fabric.names import chaincodes, channels, has_system_channel
@@ -24,18 +25,12 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError
 from bevel_tui.records.client_trials import NO_RESPONSE, NOT_WRITER, TIMED_OUT, UNEXPLAINED, ClientTrial
 from bevel_tui.system.tasks import gather_or_stop
 
-#: The contract API has this function in every language. Any other chaincode responds with an error of its own.
-_GET_METADATA = ("org.hyperledger.fabric:GetMetadata",)
-#: Only a channel's writers may make this query, so it stands in for the chaincodes that the preset does not list.
-_LIST_DEFINITIONS = ("QueryChaincodeDefinitions", "")
 #: a call gets a multiple of the timeout, because the peer may have to start the chaincode first
 _CALL_TIMEOUTS = 3
 _REPEAT_SECONDS = 1.0
-#: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go, core/aclmgmt]
-_NOT_INSTALLED = "no peers available to evaluate"
-_NOT_INITIALIZED = "has not been initialized"
 #: how the Gateway service quotes a chaincode's own error. A peer's limit on concurrent requests has the same status.
 _CHAINCODE_RESPONSE = "chaincode response "
+#: [hyperledger/fabric: core/aclmgmt]
 _DENIED_BY_POLICY = "failed evaluating policy"
 
 
@@ -90,10 +85,9 @@ async def _choose_signer(session: QuestionSession, channel: str) -> tuple[str, S
 async def _try_once(
     session: QuestionSession, connection: GrpcConnection, blank: ClientTrial, signer: Signer
 ) -> ClientTrial:
-    arguments = _GET_METADATA if blank.contract else _LIST_DEFINITIONS
-    proposal = ChaincodeProposal(blank.channel, blank.contract or "_lifecycle", arguments, endorsers=[signer.msp])
+    proposal = propose_query(blank.channel, blank.contract, [signer.msp])
     error = await _evaluate(session, connection, proposal, signer)
-    is_own = error is None or _NOT_INSTALLED not in error.message
+    is_own = error is None or NOT_INSTALLED not in error.message
     if not is_own:
         error = await _evaluate(session, connection, replace(proposal, endorsers=()), signer)
     if error is None or (error.status == Status.UNKNOWN and _CHAINCODE_RESPONSE in error.message):
@@ -105,7 +99,7 @@ async def _try_once(
         return replace(blank, reason="unreachable", detail="the connection from this machine to the peer has stalled")
     if is_own and blank.contract and error.status == Status.DEADLINE_EXCEEDED:
         return replace(blank, outcome="refused", reason=TIMED_OUT, detail=detail, refusals=1)
-    if is_own and blank.contract and error.status == Status.ABORTED and _NOT_INITIALIZED not in detail:
+    if is_own and blank.contract and error.status == Status.ABORTED and NOT_INITIALIZED not in detail:
         return replace(blank, outcome="refused", reason=NO_RESPONSE, detail=detail, refusals=1)
     if error.status == Status.UNIMPLEMENTED:
         return replace(blank, reason="disabled", detail="the peer's Gateway service is disabled")

@@ -16,19 +16,13 @@ from functools import partial
 
 from bevel_tui.platforms.common.node_metrics import ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import QuestionSession
+from bevel_tui.platforms.fabric.health.harmless_queries import NOT_INITIALIZED, NOT_INSTALLED, propose_query
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_custom_msp_ids
 from bevel_tui.platforms.fabric.queries.node_client import connect_node, read_signer
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.records.network import Network
 
-#: The contract API provides this function in every language. Chaincodes that don't use that API respond with their own
-#: error
-GET_METADATA = "org.hyperledger.fabric:GetMetadata"
-#: the peer's errors for a chaincode that is not installed in an organization, and for one that is not initialized yet
-#: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go]
-_NOT_INSTALLED = "no peers available to evaluate"
-_NOT_INITIALIZED = "has not been initialized"
 #: appears in the error if the other peer was reached but rejected the query, e.g. for a revoked certificate [grpc-go:
 #: status]
 _REJECTED_BY_PEER = "rpc error: code = Unknown"
@@ -62,9 +56,7 @@ async def _send_reads(
     connection = await connect_node(session)
 
     def make_request(read: RelayedRead) -> bytes:
-        arguments = (GET_METADATA,) if read.contract else ("QueryChaincodeDefinitions", "")
-        endorsers = [find_msp_id(ids, read.organization)]
-        call = messages.ChaincodeProposal(read.channel, read.contract or "_lifecycle", arguments, endorsers=endorsers)
+        call = propose_query(read.channel, read.contract, [find_msp_id(ids, read.organization)])
         return messages.make_proposal_request(call, signer, secrets.token_bytes(24), int(session.read_time()))[1]
 
     async def send(some: Sequence[RelayedRead]) -> dict[RelayedRead, GrpcError]:
@@ -97,11 +89,11 @@ def _classify_relay_error(read: RelayedRead, error: GrpcError, refusal: str, *, 
         return ReadOutcome("silent", error.message, has_timed_out=True)
     if error.status == Status.UNAVAILABLE and refusal and not read.contract:
         return ReadOutcome("unasked" if _REJECTED_BY_PEER in refusal else "silent", refusal)
-    if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached but failed
+    if error.status == Status.ABORTED and NOT_INITIALIZED not in refusal:  # the peer was reached but failed
         return ReadOutcome("silent" if read.contract else "unasked", refusal or error.message)
     if error.status == Status.UNIMPLEMENTED:  # the Gateway service is disabled, so only older SDKs work
         return ReadOutcome("unasked", error.message)
     # only for the peer's own organization, because gossip takes a few seconds to announce the others' chaincodes
-    if read.contract and is_own and _NOT_INSTALLED in error.message:
+    if read.contract and is_own and NOT_INSTALLED in error.message:
         return ReadOutcome("silent", error.message)
     return None

@@ -29,7 +29,7 @@ from bevel_tui.platforms.common.pod_commands import (
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.definitions.policies import Policy, Principal, parse_policy
 from bevel_tui.platforms.fabric.endorsement.endorsers import needs_partners
-from bevel_tui.platforms.fabric.health.relay import GET_METADATA
+from bevel_tui.platforms.fabric.health.harmless_queries import GET_METADATA, LIST_DEFINITIONS
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_custom_msp_ids, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
@@ -171,7 +171,7 @@ def command(network: Network, call: CheckCall, failed: FailedNodes = ()) -> PodC
     planned = Chaincodes(network)
     sender = call.sender
     namespace = planned.namespace(sender)
-    lifecycle = _format_call_argument(["QueryChaincodeDefinitions", ""])
+    lifecycle = _format_call_argument(LIST_DEFINITIONS)
     callee = {"CHAINCODE": _LIFECYCLE, "CALL": lifecycle}
     if call.chaincode is not None:
         arguments = _format_call_argument(call.chaincode.check) if call.chaincode.check else ""
@@ -196,7 +196,7 @@ def command(network: Network, call: CheckCall, failed: FailedNodes = ()) -> PodC
             "ORDERERS": " ".join(_list_orderers(planned, sender, failed)),
             "CHANNEL": call.channel,
             **callee,
-            "METADATA": _format_call_argument([GET_METADATA]),
+            "METADATA": _format_call_argument(GET_METADATA),
             "LIFECYCLE": lifecycle,
             "MSP_IDS": " ".join(f"{member.name}={find_msp_id(ids, member.name)}" for member in call.endorsers),
             "ENDORSERS": " ".join(_list_endorsing_peers(planned, call, failed)),
