@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from textwrap import dedent
 
 import pytest
+import yaml
 
 from bevel_tui import api
 from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
@@ -44,9 +46,18 @@ def test_every_page_is_reachable_from_the_readme() -> None:
     assert [str(page.relative_to(ROOT)) for page in PAGES if page not in seen] == []
 
 
+def list_readme_yaml_blocks() -> list[str]:
+    return re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), flags=re.DOTALL)
+
+
 def parse_readme_preset() -> Network:
-    (preset,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), flags=re.DOTALL)
-    return parse(preset)
+    return parse(list_readme_yaml_blocks()[0])
+
+
+def test_the_consortium_in_the_readme_has_the_lines_that_the_manual_deploys() -> None:
+    _, consortium = list_readme_yaml_blocks()
+    blocks = re.findall(r"```yaml\n(.*?) *```", (ROOT / "docs/partners.md").read_text(encoding="utf-8"), re.DOTALL)
+    assert yaml.safe_load(consortium) in [yaml.safe_load(dedent(block)) for block in blocks]
 
 
 def test_the_preset_in_the_readme_can_be_planned() -> None:
