@@ -269,9 +269,11 @@ class ExternalDns(Model):
     credentials: Name | None = Field(
         None,
         description=(
-            "Name of a Secret in the external-dns namespace. The Secret must contain the key `credentials` (aws), `azure.json` (azure), `credentials.json` "
-            "(google), `token` (cloudflare) or `tsig-secret` (rfc2136). By default, external-dns uses the pod identity (aws, "
-            "google)."
+            "Name of a Secret in the external-dns namespace. The Secret must contain the key `credentials` (aws), "
+            "`azure.json` (azure), `credentials.json` (google), `token` (cloudflare) or `tsig-secret` (rfc2136). By "
+            "default, external-dns uses the pod identity (aws, google). A token must not end with a newline. "
+            "Cloudflare's needs Zone:Read and DNS:Edit, Google's account the role dns.admin, and a TSIG key the right "
+            "to transfer the zone. With an AWS credentials file, the region is us-east-1."
         ),
     )
     owner: Name | None = Field(
@@ -282,14 +284,21 @@ class ExternalDns(Model):
         ),
     )
     zone: DnsName | None = Field(
-        None, description="DNS zone that external-dns is allowed to modify. Default: the cluster's domain."
+        None,
+        description="DNS zone that external-dns is allowed to modify. Default: the cluster's domain. Set it unless that "
+        "domain is itself a hosted zone.",
     )
     policy: Literal["sync", "upsert-only"] = Field(
         "sync", description="The `sync` policy removes the records for deleted Services; `upsert-only` keeps them."
     )
     args: Annotated[
         tuple[Annotated[str, Field(pattern=r"^--[a-z0-9][^\s]*$", max_length=256)], ...], Field(max_length=50)
-    ] = Field((), description="Additional arguments for external-dns, such as --azure-resource-group=dns.")
+    ] = Field(
+        (),
+        description="Additional arguments for external-dns, such as --azure-resource-group=dns. Google often needs "
+        "--google-project, and AWS --aws-zone-type. rfc2136 requires --rfc2136-host, --rfc2136-zone, "
+        "--rfc2136-tsig-keyname and --rfc2136-tsig-secret-alg.",
+    )
 
 
 class Dns(Model):
@@ -328,7 +337,10 @@ class ChartSource(Model):
         description="Path to a Bevel checkout or a .tar.gz archive of one. For gateways, specify a folder that contains the charts.",
     )
     repository: str | None = Field(
-        None, pattern=r"^https?://", description="URL of a Helm repository, or of a .tar.gz archive."
+        None,
+        pattern=r"^https?://",
+        description="URL of a Helm repository, or of a .tar.gz archive. An archive's URL must end with .tar.gz or .tgz, or "
+        "contain /tar.gz/, and each command downloads it again.",
     )
     oci: str | None = Field(
         None, pattern=r"^oci://", description="OCI registry and path, in the form oci://registry/path."
@@ -415,7 +427,8 @@ class Probe(Model):
     )
     admission: bool = Field(
         True,
-        description="Whether to check each cluster's policies, quotas, Kubernetes nodes, storage and load balancer before the first change.",
+        description="Whether to check each cluster's policies, quotas, Kubernetes nodes, storage and load balancer before the "
+        "first change. Turn it off if a policy rejects the dry run but would admit the real pods.",
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",

@@ -205,12 +205,15 @@ class Pods(PodSettings):
     )
     disruption_budget: bool | None = Field(
         None,
-        description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026`, unless "
-        "the cluster has only one Kubernetes node.",
+        description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026`, unless the "
+        "cluster has only one Kubernetes node. For a single-node cluster, set it to false if you use `export` or "
+        "cannot list Kubernetes nodes. With `network_policy: false`, only organizations with redundant orderers "
+        "or validators get budgets.",
     )
     network_policy: bool | None = Field(
         None,
-        description="Whether a NetworkPolicy limits the connections to the nodes. Default: true for a new network.",
+        description="Whether a NetworkPolicy limits the connections to the nodes. Default: true for a new network. Adding it "
+        "to a running network restarts the nodes.",
     )
     client_namespaces: Annotated[tuple[Name, ...], Field(max_length=100)] | None = Field(
         None,

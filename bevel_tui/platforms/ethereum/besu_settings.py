@@ -100,7 +100,9 @@ class Besu(PlatformSettings):
     )
     transaction_manager: Literal["none", "tessera"] = Field(
         "none",
-        description="Set to `tessera` to enable private transactions. Each member node then has its own Tessera node.",
+        description="Set to `tessera` to enable private transactions. Each member node then has its own Tessera node. Its "
+        "pods run as root, and behind a gateway it needs `vault`. The `contract` commands send no private "
+        "transactions.",
     )
     bootnodes: bool = Field(
         False, description="Whether to run bootnodes, which member nodes and validators use to discover each other."

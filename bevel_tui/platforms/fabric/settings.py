@@ -106,7 +106,9 @@ class ExternalChaincode(Model):
 
     image: Annotated[str, Field(max_length=255, pattern=r"^[a-z0-9][A-Za-z0-9._/:@-]*$")] | None = Field(
         None,
-        description="Container image for the chaincode server. The server runs alongside each organization's peers, on port 9999.",
+        description="Container image for the chaincode server. The server runs alongside each organization's peers, on port "
+        "9999. The peers create no CouchDB indexes for it. Another image under the same `version` only replaces "
+        "the servers' pods. An `export` does not pin a tag, so add the digest there.",
     )
     address: Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9.-]+:[0-9]{1,5}$")] | None = Field(
         None,
@@ -133,8 +135,9 @@ class Collection(Model):
     )
     required_peers: Annotated[int, Field(ge=0, le=100)] | None = Field(
         None,
-        description="Number of other peers that must receive the data before a peer endorses the transaction. "
-        "Default: 1 if two peers can store it, or else 0; a running collection keeps its number.",
+        description="Number of other peers that must receive the data before a peer endorses the transaction. Default: 1 if "
+        "two peers can store it, or else 0; a running collection keeps its number. Writes stop while too few of "
+        "those peers are running.",
     )
     max_peers: Annotated[int, Field(ge=0, le=100)] = Field(
         3, description="Number of other peers to which an endorsing peer sends the data. The rest fetch it later."
@@ -225,7 +228,11 @@ class Chaincode(Model):
     main_directory: Path = Field("cmd", description="Path to the main package, relative to the chaincode's folder.")
     source: Annotated[str, Field(min_length=1, max_length=1024, pattern=r"^[^\x00-\x1f]+$")] | None = Field(
         None,
-        description="Folder with the Go, Node.js or Java code, relative to the preset file. `deploy` builds an image from it.",
+        description="Folder with the Go, Node.js or Java code, relative to the preset file. `deploy` builds an image from it. "
+        "It needs a `Dockerfile`, `go.mod` (Go 1.26, without cgo), `package.json` (Node.js 22), `pom.xml` or a "
+        "Gradle file with `shadowJar` (Java 21). The image is built for the most common architecture of your "
+        "Kubernetes nodes, without hidden files and local build output. CouchDB indexes go under "
+        "`META-INF/statedb/couchdb`.",
     )
     registry: Annotated[str, Field(max_length=200, pattern=REGISTRY)] | None = Field(
         None,
@@ -243,7 +250,8 @@ class Chaincode(Model):
     endorsement: SignaturePolicy | None = Field(
         None,
         description=(
-            "Signature policy, such as OR('supplychainMSP.peer','carrierMSP.peer'). Default: the channel's policy."
+            "Signature policy, such as OR('supplychainMSP.peer','carrierMSP.peer'). Default: the channel's policy. "
+            "You can combine AND, OR and OutOf with the roles `peer` and `member`. MSP IDs are case-sensitive."
         ),
     )
     collections: tuple[Collection, ...] = Field((), description="Private data collections.", max_length=100)
@@ -453,7 +461,9 @@ class FabricRoles(Model):
     cli: bool = Field(False, description="Whether to run a pod with Fabric's command-line tools.")
     console: bool = Field(
         False,
-        description="Whether to run Hyperledger's operations console at <organization>console.<namespace>.<domain>.",
+        description="Whether to run Hyperledger's operations console at <organization>console.<namespace>.<domain>. It runs "
+        "only on amd64, and its proxy's image has only a `latest` tag. Adding the first console restarts all "
+        "orderers and peers.",
     )
     users: tuple[FabricUser, ...] = Field(
         (),
