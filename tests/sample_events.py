@@ -164,6 +164,7 @@ def healthy_start() -> list[AnyEvent]:
                 DnsRecord(name="east.example.com", type="A", value="203.0.113.10"),
             ),
             zone_lines=("*.east.example.com. 300 IN A 203.0.113.10", "east.example.com. 300 IN A 203.0.113.10"),
+            zone="example.com",
             servers={"ns1.example.com (192.0.2.1)": "no such name, cached for 60 s"},
         ),
         StepWaiting(time=T0 + 9, step="east/dns", cluster=east, waiting_for=("the records of east.example.com",)),

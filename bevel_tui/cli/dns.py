@@ -24,7 +24,9 @@ PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 @options.preset
 @options.output(*FORMS, "json")
 @click.option("--cluster", metavar="NAME", help="Show only the records for this cluster's domain.")
-@click.option("--zone", metavar="NAME", help="Show only the records in this DNS zone.")
+@click.option(
+    "--zone", metavar="NAME", help="Show only the records in this DNS zone, or name a zone that cannot be looked up."
+)
 @click.option(
     "--provider",
     type=click.Choice(PROVIDERS),

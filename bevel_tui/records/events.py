@@ -243,6 +243,7 @@ class DnsChange(BaseModel):
     """The desired records for a name in `zone` (`wanted`), and its current records (`present`; null if unknown).
 
     `is_private` means that the zone is only visible through resolvers, as with a cloud provider's private zones.
+    `is_zone_guessed` means that the zone could not be looked up, so `zone` is only the likeliest one.
     """
 
     model_config = _CONFIG
@@ -252,6 +253,7 @@ class DnsChange(BaseModel):
     wanted: tuple[DnsRecord, ...]
     present: tuple[DnsRecord, ...] | None = None
     is_private: bool = False
+    is_zone_guessed: bool = False
 
 
 class DnsWaiting(Event):
@@ -325,7 +327,7 @@ class FindingRaised(Event):
 
 
 class LogLine(Event):
-    """An important log line. `source` is ``helm`` or ``namespace/pod/container``. `about` is ``problem`` for Helm's
+    """An important log line. `source` is ``helm``, ``kubelet`` or ``namespace/pod/container``. `about` is ``problem`` for Helm's
     warnings and for lines that explain a failure, and ``output`` for all other lines.
     """
 
@@ -377,6 +379,8 @@ REMOVAL_LISTED = "removal-listed"
 NOTHING_INSTALLED = "nothing-installed"
 #: `Notice.code`: a cleanup deletes keys or data that no other cluster has
 LAST_COPY_DELETED = "last-copy-deleted"
+#: `Notice.code`: the latest line in the log of a Job that may take long
+JOB_PROGRESS = "job-progress"
 #: `Notice.code`: simulated clusters get placeholders instead of Bevel's charts
 PLACEHOLDER_CHARTS = "placeholder-charts"
 

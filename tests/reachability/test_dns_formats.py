@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 import socket
@@ -21,6 +22,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import DnsRecord, DnsWaiting
+from bevel_tui.views.deployment.run_problems import list_record_texts
 from tests.reachability.dns_servers import RealDns, find_free_port, require_program, wait_until
 
 BALANCER = "a1b2.elb.eu-west-1.amazonaws.com"
@@ -221,6 +223,19 @@ def test_a_form_for_one_zone_says_how_to_select_it(capsys):
     assert "--zone partner.test" in refusal.value.remedy
     print_changes(select_zone([*STATES, PARTNER], "partner.test"), "route53", None)
     assert len(json.loads(capsys.readouterr().out)["Changes"]) == 2
+
+
+@pytest.mark.parametrize("form", ["nsupdate", "azure", "digitalocean", "terraform"])
+def test_a_form_that_names_the_zone_does_not_guess_it(form, capsys):
+    states = [make_state("east.ledger.corp.test", "203.0.113.2", zone=None)]
+    with pytest.raises(BevelError) as refusal:
+        print_changes(states, form, "aws")
+    assert refusal.value.remedy == "Name the zone that will hold the records, as in --zone ledger.corp.test."
+    assert capsys.readouterr().out == ""
+    assert f"DNS records: {form} (zone unknown, assuming ledger.corp.test)" in dict(list_record_texts(states))
+    for zone in ("corp.test", "ledger.corp.test"):
+        print_changes(select_zone(states, zone), form, "aws")
+        assert re.search(rf'[ "]{zone}\b', capsys.readouterr().out)
 
 
 def test_the_user_can_name_a_zone_that_only_pods_see():

@@ -132,7 +132,8 @@ def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
 def test_only_simulated_clusters_get_a_command_with_their_name_server(simulated: tuple[str, ...]) -> None:
     answers = {"servers": {"127.0.0.1:42589": "no such name"}}
     view = RunView.of(
-        e.model_copy(update=answers) if isinstance(e, DnsWaiting) else e for e in SampleRuns().healthy_start
+        e.model_copy(update={**answers, "zone": e.domain}) if isinstance(e, DnsWaiting) else e
+        for e in SampleRuns().healthy_start
     )
     view.simulated = simulated
     command = write_sandbox_update(view)

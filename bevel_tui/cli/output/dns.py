@@ -16,6 +16,7 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import DnsChange
 from bevel_tui.text.display.state_labels import style
+from bevel_tui.text.enumerations import join_names
 
 JSON_VERSION = 1
 
@@ -79,15 +80,32 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
     Raises BevelError(USAGE).
     """
     changes = [change for state in states for change in state.changes]
-    if form in record_formats.SINGLE_ZONE_FORMS:
-        zones = list_zones(changes)
-        if len(zones) > 1:
-            message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
-            raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
+    zones = list_zones(changes)
+    has_too_many_zones = form in record_formats.SINGLE_ZONE_FORMS and len(zones) > 1
+    if form in record_formats.ZONE_NAMING_FORMS or has_too_many_zones:
+        _require_known_zones(states, form)
+    if has_too_many_zones:
+        message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
+        raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
     sys.stdout.writelines(f"{text}\n" for text in _render_texts(states, changes, form, provider) if text)
     _print_notes(f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes)
     if form != "external-dns":
         _print_notes(map(describe_replacement, changes))
+
+
+def _require_known_zones(states: Sequence[DomainState], form: Form) -> None:
+    unknown = [state for state in states if any(change.is_zone_guessed for change in state.changes)]
+    if not unknown:
+        return
+    guess = next(change.zone for change in unknown[0].changes if change.is_zone_guessed)
+    answers = (f"{server} returns: {answer}" for state in unknown for server, answer in state.servers.items())
+    raise BevelError(
+        Code.USAGE,
+        f"The {form} format needs the DNS zone of {join_names([state.domain for state in unknown])}, "
+        "which could not be looked up.",
+        details=tuple(dict.fromkeys(answers)),
+        remedy=f"Name the zone that will hold the records, as in --zone {guess}.",
+    )
 
 
 def _render_texts(

@@ -24,6 +24,8 @@ Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "exte
 FORMS: tuple[Form, ...] = get_args(Form)
 #: the formats whose tool takes the zone as an argument
 SINGLE_ZONE_FORMS: tuple[Form, ...] = ("zone", "route53", "gcp")
+#: the formats whose text contains the zone's name, or names that are relative to it
+ZONE_NAMING_FORMS: tuple[Form, ...] = ("azure", "digitalocean", "nsupdate", "terraform")
 
 
 def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:

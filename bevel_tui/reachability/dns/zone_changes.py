@@ -72,7 +72,14 @@ def list_changes(
         if _is_equivalent_alias(content.records or (), records, gateway):
             continue
         changes.append(
-            DnsChange(zone=zone, name=name, wanted=records, present=content.records, is_private=content.is_private)
+            DnsChange(
+                zone=zone,
+                name=name,
+                wanted=records,
+                present=content.records,
+                is_private=content.is_private,
+                is_zone_guessed=content.zone is None,
+            )
         )
     return tuple(changes)
 
@@ -95,14 +102,13 @@ def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
     so its current records are marked as unknown.
     """
     if change.zone == zone:
-        return change
-    is_inside = is_in_domain(change.name, zone)
-    is_guessed = change.present is None and change.zone == guess_zone(change.name)
-    if not is_inside or not (zone.endswith(f".{change.zone}") or is_guessed):
+        return change.model_copy(update={"is_zone_guessed": False})
+    if not is_in_domain(change.name, zone) or not (zone.endswith(f".{change.zone}") or change.is_zone_guessed):
         return None
     if change.name == zone and change.wanted[0].type == "CNAME":
         return None
-    return change.model_copy(update={"zone": zone, "present": None, "is_private": change.is_private or not is_guessed})
+    is_private = change.is_private or not change.is_zone_guessed
+    return change.model_copy(update={"zone": zone, "present": None, "is_private": is_private, "is_zone_guessed": False})
 
 
 def guess_zone(name: str) -> str:
@@ -182,12 +188,20 @@ def _choose_reader(resolver: Resolver, view: Lookup) -> _ZoneReader | None:
     return None
 
 
+def _name_zone(view: Lookup, domain: str) -> str | None:
+    """Return the zone that the delegations lead to, or else the one that a server names in its answer.
+
+    A top-level zone only means that the domain is not delegated.
+    """
+    named = (answer.zone for answer in view.answers if answer.authoritative and is_in_domain(domain, answer.zone))
+    zone = view.zone.name or next(named, None)
+    return zone if "." in (zone or "") else None
+
+
 async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *, is_host: bool) -> NameContent:
     domain = name.removeprefix("*.")
     view = await _choose_view(resolver, domain, addresses)
-    zone = (
-        view.zone.name if "." in (view.zone.name or "") else None
-    )  # a top-level zone only means that the domain is not delegated
+    zone = _name_zone(view, domain)
     is_private = view.source == "private-zone"
     is_wildcard = name != domain
     unknown = NameContent(zone, is_private=is_private)

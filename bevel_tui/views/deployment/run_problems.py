@@ -18,6 +18,7 @@ from bevel_tui.records.remedy import advise, make_remedy
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.findings.problems import from_check, from_finding, from_run, merge_equal
@@ -175,9 +176,12 @@ def list_record_texts(domains: Sequence[DnsWaiting | DomainState]) -> list[tuple
     zones: dict[str | None, list[DnsChange]] = {}
     for change in changes:
         zones.setdefault(change.zone, []).append(change)
+    guesses = join_names(list(dict.fromkeys(change.zone for change in changes if change.is_zone_guessed)))
     texts = []
     for form in record_formats.FORMS:
         title = f"DNS records: {form}"
+        if guesses and form in record_formats.ZONE_NAMING_FORMS:
+            title += f" (zone unknown, assuming {guesses})"
         with suppress(ValueError):  # this format cannot express these records
             if form == "external-dns":
                 texts.append((title, "\n".join(record_formats.render_domain(domain, form) for domain in domains)))
@@ -196,11 +200,7 @@ def write_sandbox_update(view: RunView) -> str:
     host, _, port = next((server for each in domains for server in each.servers), "").rpartition(":")
     if not host.startswith("127."):
         return ""
-    changes = [
-        change.model_copy(update={"zone": each.domain})  # the sandbox has a zone for each domain
-        for each in domains
-        for change in record_formats.get_changes(each)
-    ]
+    changes = [change for each in domains for change in record_formats.get_changes(each)]
     return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
 
 
