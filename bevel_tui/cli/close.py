@@ -75,7 +75,8 @@ async def _close_network(network: Network, run_options: api.RunOptions, output: 
         remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."
         run_options = await confirm_effects(question, network, run_options, remedy=remedy)
     with cancel_on_signals() as cancel:
-        code, view = await show_run(api.deploy(network, run_options, cancel=cancel), output, color, network)
+        events = api.deploy(network, run_options, cancel=cancel)
+        code, view = await show_run(events, output, color, network, has_shown_plan=not yes)
     if output != "jsonl" and needs_new_consent(view):
         return await _close_network(network, run_options, output, color, yes=yes)
     if output != "jsonl":

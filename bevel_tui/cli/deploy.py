@@ -141,7 +141,9 @@ async def deploy_network(
             async with _open_clusters(network, options, run_options.kubeconfig) as (network, kubeconfig):
                 run_options = replace(run_options, kubeconfig=kubeconfig)
                 events = _deploy_in_started_clusters(network, run_options, cancel, start_clusters)
-                code, view = await show_run(events, options.output, options.color, network)
+                code, view = await show_run(
+                    events, options.output, options.color, network, has_shown_plan=options.needs_consent
+                )
     if options.output == "jsonl":  # JSONL output covers exactly one run
         return code
     if needs_new_consent(view):

@@ -119,7 +119,7 @@ async def test_an_interrupted_change_is_in_the_history_and_its_rollback_passes_t
     file.write_text(dump(edit(deployed.network, ("organizations.1.besu", {"members": 2}), LABEL)))
     heal = await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "crash:besu-node-*")
     run = BackgroundCommand(f"bevel-tui deploy {file} {access} --yes")
-    await run.wait_until(lambda: "upgrade validator-" in run.read_output())
+    await run.wait_until(lambda: re.search(r"updating +\w+/validator-", run.read_output()))
     revisions = await api.read_history(deployed.network, kubeconfig=deployed.options.kubeconfig)
     assert (revisions[-1].number, revisions[-1].outcome) == (3, "interrupted")  # what a killed run would leave
     await run.interrupt()

@@ -37,9 +37,14 @@ def suggest_path_export() -> tuple[NextStep, ...]:
 
 
 async def show_run(
-    events: AsyncIterator[AnyEvent], output: str, color: str, network: Network | None = None
+    events: AsyncIterator[AnyEvent],
+    output: str,
+    color: str,
+    network: Network | None = None,
+    *,
+    has_shown_plan: bool = False,
 ) -> tuple[int, RunView]:
-    """Show a run and save its report. For `network`, see `choose`."""
+    """Show a run and save its report. For `network` and `has_shown_plan`, see `choose`."""
     from bevel_tui.cli.output.choose_renderer import choose
     from bevel_tui.cli.output.renderer import render
     from bevel_tui.views.report.saved_runs import save
@@ -52,7 +57,8 @@ async def show_run(
             view.apply(event)
             yield event
 
-    finished = await render(choose(output, colour=color, network=network), track_events())
+    renderer = choose(output, colour=color, network=network, has_shown_plan=has_shown_plan)
+    finished = await render(renderer, track_events())
     await asyncio.to_thread(save, view, print_warning)
     return finished.exit_code, view
 

@@ -22,6 +22,7 @@ def choose(
     *,
     colour: str = "auto",
     network: Network | None = None,
+    has_shown_plan: bool = False,
     stdout: TextIO | None = None,
     stderr: TextIO | None = None,
     environ: Mapping[str, str] | None = None,
@@ -29,7 +30,7 @@ def choose(
     """Return the renderer for ``-o text|wide|plain|jsonl``. The `network` orders the rows, and names other operators.
 
     The live view requires both stdout and stderr to be terminals that support cursor movement. Progress goes to stderr,
-    and JSON lines go to stdout. NO_COLOR only disables colors.
+    and JSON lines go to stdout. NO_COLOR only disables colors. With `has_shown_plan`, a prompt has listed the changes.
     """
     out = stdout or sys.stdout
     err = stderr or sys.stderr
@@ -50,9 +51,12 @@ def choose(
             _environ={**size, "TERM": env.get("TERM", "")},
         )
         return LiveView(console, unicode=TextStream(err).unicode, network=network)
+    from bevel_tui.cli.output.brief_lines import BriefRenderer
     from bevel_tui.cli.output.lines import LineRenderer
 
-    return LineRenderer(err, colour=coloured, is_brief=output not in ("plain", "wide"), network=network)
+    if output in ("plain", "wide"):
+        return LineRenderer(err, colour=coloured, network=network)
+    return BriefRenderer(err, colour=coloured, network=network, has_shown_plan=has_shown_plan)
 
 
 def results(

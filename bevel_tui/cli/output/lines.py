@@ -1,13 +1,13 @@
 """Render a run as plain lines (time, cluster, state, message) for pipes, CI jobs and simple terminals.
 
-The full form has a line for every change, but limits updates on what a step is waiting for to one every few seconds.
-The brief form of a deployment has only its milestones, its problems and what the user must do. A heartbeat line is
-printed during long silences, because CI systems kill jobs that produce no output.
+There is a line for every change, but updates on what a step is waiting for are limited to one every few seconds. A
+heartbeat line is printed during long silences, because CI systems kill jobs that produce no output. This is the form of
+`-o plain` and `-o wide`; `brief_lines` has the default one.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from datetime import tzinfo
 from typing import TextIO
 
@@ -22,13 +22,12 @@ from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles,
 from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
-from bevel_tui.views.deployment.run_problems import list_wrong_records
-from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared_notices
+from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
 from bevel_tui.views.other_operators import describe_live_wait, list_bundle_tasks
-from bevel_tui.views.run_parts import BAD, DONE, StepView, describe_purpose
+from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 
@@ -38,36 +37,25 @@ WAITING_LINE_INTERVAL = 10.0
 NODE_LINE_INTERVAL = 30.0
 #: Seconds of silence before a heartbeat line is printed.
 HEARTBEAT = 60.0
-#: The same for the brief form, in which the heartbeat is the only line about an ordinary wait.
-BRIEF_HEARTBEAT = 30.0
 
 #: These kinds of steps are quick, so only their completion is printed.
 _QUIET = frozenset({"namespace", "secret", "keys", "handoff", "links", "check"})
 _LINK_STATES = {"ok": "passed", "failed": "blocked", "warning": "blocked", "skipped": "unproven"}
-_RUN = ("run", "bold")
+RUN = ("run", "bold")
 
 
 class LineRenderer(Renderer):
     """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time).
 
-    With `is_brief`, a deployment omits its routine. The `network` tells which steps belong to other operators.
+    The `network` tells which steps belong to other operators.
     """
 
+    _heartbeat = HEARTBEAT
+
     def __init__(
-        self,
-        stderr: TextIO,
-        *,
-        colour: bool = False,
-        zone: tzinfo | None = None,
-        is_brief: bool = False,
-        network: Network | None = None,
+        self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None, network: Network | None = None
     ) -> None:
-        self._is_brief = is_brief
-        self._omits_routine = False
-        self._is_first_deployment = False
         self._printed_parties: set[tuple[tuple[str, ...], str]] = set()
-        #: warnings that are held back for a moment, because other clusters may have the same
-        self._warnings: list[events.Notice] = []
         self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
@@ -80,7 +68,6 @@ class LineRenderer(Renderer):
         self._printed_nodes: dict[tuple[str, str], float] = {}
         self._printed_findings: set[tuple[str | None, str, str]] = set()
         self._printed_warnings: set[tuple[str, str, str | None]] = set()
-        self._printed_skips: set[str | None] = set()
         self._printed_records: dict[tuple[str, str], object] = {}
         self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._printers: dict[type, Callable[..., None]] = {
@@ -103,7 +90,7 @@ class LineRenderer(Renderer):
             events.LogLine: self._print_log_line,
             events.Notice: self._print_notice,
             events.Interrupted: self._print_interruption,
-            events.RunPaused: lambda event: self._report(event, _RUN, "paused" if event.paused else "resumed"),
+            events.RunPaused: lambda event: self._report(event, RUN, "paused" if event.paused else "resumed"),
             events.RunHeld: self._print_run_held,
             events.StepRequeued: self._clear_printed_findings,
             events.BudgetExtended: self._print_timeout_extended,
@@ -114,63 +101,33 @@ class LineRenderer(Renderer):
     def handle(self, event: events.AnyEvent) -> None:
         """Apply the event to the view, and print it if it is worth reporting."""
         self.view.apply(event)
-        if not isinstance(event, events.Notice):
-            self._print_warnings()
         if isinstance(event, events.StepFinished):  # the party's next wait gets a new line
             self._print_operator_waits(event.time)
-        if not (self._omits_routine and self._is_routine(event)):
+        if not self._is_routine(event):
             self._printers[type(event)](event)
 
-    def _is_routine(self, event: events.AnyEvent) -> bool:
-        """Return whether the event is neither a milestone nor a problem, and asks nothing of the user."""
-        match event:
-            case events.StepStarted():
-                is_new = event.release and not self.view.steps[event.step].existed and not self._is_first_deployment
-                return event.attempt == 1 and not (is_new and not self.view.is_external(self.view.steps[event.step]))
-            case events.StepFinished():
-                return self._is_routine_end(event)
-            case events.ReleaseApplied() | events.HandoffMoved():
-                return self._is_first_deployment
-            case events.LinksTested():
-                return not self._printed_links and all(result.status == "ok" for result in event.results)
-            case events.LogLine():  # a step that fails prints its own
-                return True
-            case events.DnsReady():
-                return not event.behind and (event.cluster, event.domain) not in self._printed_records
-            case events.AddressKnown():
-                is_doubted = any(notice.code == ADDRESS_DOUBTED for notice in self.view.notices)
-                return not is_doubted and all(step.applied is None for step in self.view.clusters[event.cluster].steps)
-            case events.CheckDone():
-                return event.result.status == "ok" and self._name_retry(event.result) not in self._printed_warnings
-        return isinstance(event, events.Notice) and event.code == events.PLACEHOLDER_CHARTS
-
-    def _is_routine_end(self, event: events.StepFinished) -> bool:
-        step = self.view.steps[event.step]
-        if step.state not in DONE:
-            return event.outcome == "skipped" and (step.is_postponed or self.view.is_external(step))
-        if step.id in self._printed_waits or self._has_recovered(step):
-            return False
-        is_minor = not step.is_node if self._is_first_deployment else step.kind == "check"
-        return is_minor or event.outcome == "unchanged" or self.view.is_external(step)
-
-    def _has_recovered(self, step: StepView) -> bool:
-        """Return whether a step's success ends its printed problems. A link test also ends if a link stays blocked."""
-        return step.kind != "links" and any(key[0] == step.id for key in self._printed_findings)
+    def _is_routine(self, _event: events.AnyEvent) -> bool:
+        """Return whether this form omits an event."""
+        return False
 
     def tick(self, now: float) -> None:
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
         if self.view.started is None or self.view.finished is not None:
             return
-        self._print_warnings()
         self._print_waits(now)
-        if now - self._last_output_time >= (BRIEF_HEARTBEAT if self._omits_routine else HEARTBEAT):
-            running = self.view.list_steps("running")
-            own_steps = [step for step in running if not self.view.is_external(step)]
-            waits = [f"waiting for {wait}" for wait in self.view.list_operator_waits()]
-            waits += dict.fromkeys(map(self._describe_wait, own_steps))
-            more = f"; and {len(waits) - 3} more" if len(waits) > 3 else ""
-            text = f"{plural(len(running), 'step')} running: {'; '.join(waits[:3])}{more}" if waits else "in progress"
-            self._print_line(now, "", ("still", ""), text)
+        if now - self._last_output_time >= self._heartbeat:
+            self._print_line(now, "", ("still", ""), self._describe_activity())
+
+    def _describe_activity(self) -> str:
+        running = self.view.list_steps("running")
+        work = self._list_work(running)
+        return f"{plural(len(running), 'step')} running: {work}" if work else "in progress"
+
+    def _list_work(self, running: Sequence[StepView]) -> str:
+        waits = [f"waiting for {wait}" for wait in self.view.list_operator_waits()]
+        waits += dict.fromkeys(self._describe_wait(step) for step in running if not self.view.is_external(step))
+        more = f"; and {len(waits) - 3} more" if len(waits) > 3 else ""
+        return f"{'; '.join(waits[:3])}{more}"
 
     def _describe_wait(self, step: StepView) -> str:
         return f"{self._name_step(step.id)}: {few(step.waiting_for) or 'in progress'}"
@@ -200,21 +157,22 @@ class LineRenderer(Renderer):
 
     def _name_step(self, step_id: str | None) -> str:
         step = self.view.steps.get(step_id) if step_id else None
-        if step is None:
-            return step_id or ""
-        return (
-            describe_purpose(step) if self._omits_routine and step.kind in ("check", "links") else self.view.name(step)
-        )
+        return (step_id or "") if step is None else self._name(step)
+
+    def _name(self, step: StepView) -> str:
+        return self.view.name(step)
 
     # ------------------------------------------------------------ events
 
     def _print_run_started(self, event: events.RunStarted) -> None:
-        self._is_first_deployment = not any(step.is_node and step.existed for step in event.steps)
-        self._omits_routine = self._is_brief and event.command == "deploy"
         self._width = max((len(name) for name in event.clusters), default=0)
-        description = f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
-        self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
-        if event.simulated and not self._omits_routine:  # the summary says so
+        self._announce_run(
+            event, f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
+        )
+
+    def _announce_run(self, event: events.RunStarted, description: str) -> None:
+        self._report(event, RUN, f"{description}; {plural(len(event.steps), 'step')}")
+        if event.simulated:
             self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no containers are started")
 
     def _print_step_started(self, event: events.StepStarted) -> None:
@@ -233,10 +191,7 @@ class LineRenderer(Renderer):
     def _print_waits(self, now: float) -> None:
         self._print_operator_waits(now)
         for step in self.view.list_steps("running"):
-            if step.operators is not None:
-                continue
-            is_ordinary = self._is_first_deployment and not step.awaited_nodes
-            if self._omits_routine and (is_ordinary or step.elapsed(now) < WAITING_LINE_INTERVAL):
+            if step.operators is not None or self._is_ordinary_wait(step, now):
                 continue
             if step.awaited_nodes:
                 self._print_node_waits(step, now)
@@ -246,6 +201,10 @@ class LineRenderer(Renderer):
                 self._printed_waits[step.id] = (now, step.waiting_for)
                 text = f"{self._name_step(step.id)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
+
+    def _is_ordinary_wait(self, _step: StepView, _now: float) -> bool:
+        """Return whether this form leaves a wait to the heartbeat."""
+        return False
 
     def _print_operator_waits(self, now: float) -> None:
         """Print one line for each awaited party, however many steps wait for it. The heartbeat has later subjects."""
@@ -259,16 +218,7 @@ class LineRenderer(Renderer):
         self._printed_parties = set(waits)
 
     def _print_notice(self, event: events.Notice) -> None:
-        if self._omits_routine and event.level == "warning" and event.cluster:
-            self._warnings.append(event)
-            return
-        self._print_warnings()
         self._report(event, self._format_state(event.level), event.text)
-
-    def _print_warnings(self) -> None:
-        for notice in merge_shared_notices(self._warnings):
-            self._report(notice, self._format_state("warning"), notice.text)
-        self._warnings.clear()
 
     def _print_stall(self, event: events.StepStalled) -> None:
         """Print that a step is stalled, after the findings with its causes, or that it has gone on."""
@@ -283,8 +233,6 @@ class LineRenderer(Renderer):
         if step.stall is None or (not event.causes and self.view.is_external(step)):
             return
         printed_at, had_causes = self._printed_stalls.get(event.step, (float("-inf"), False))
-        if self._omits_routine and not event.causes:  # steps that stall together share a line, and the heartbeat
-            printed_at = max((time for time, _ in self._printed_stalls.values()), default=printed_at)
         if had_causes == bool(event.causes) and (event.causes or event.time - printed_at < HEARTBEAT):
             return
         self._printed_stalls[event.step] = (event.time, bool(event.causes))
@@ -292,17 +240,16 @@ class LineRenderer(Renderer):
             self._report(event, ("held", style("warning")), f"{HOLD_NOTE} {IGNORE_OPTION}")
         elif step.kind == "links":
             self._print_continuation("No step waits for this link, but the final check fails unless it works.")
-        elif event.causes:
-            self._report(
-                event, ("stalled", style("warning")), f"{name} keeps waiting, and continues once that is fixed"
-            )
         else:
-            awaited = f"; it is waiting for: {'; '.join(event.waiting_for)}" if event.waiting_for else ""
-            self._report(
-                event,
-                ("waiting", style("waiting")),
-                f"{name} has made no progress for {duration(event.seconds)}{awaited}",
-            )
+            label = ("stalled", style("warning")) if event.causes else ("waiting", style("waiting"))
+            self._report(event, label, self._describe_stall(event))
+
+    def _describe_stall(self, event: events.StepStalled) -> str:
+        name = self._name_step(event.step)
+        if event.causes:
+            return f"{name} keeps waiting, and continues once that is fixed"
+        awaited = f"; it is waiting for: {'; '.join(event.waiting_for)}" if event.waiting_for else ""
+        return f"{name} has made no progress for {duration(event.seconds)}{awaited}"
 
     def _print_links(self, event: events.LinksTested) -> None:
         """Print one line for an origin's links whenever their states change."""
@@ -331,26 +278,17 @@ class LineRenderer(Renderer):
         step = self.view.steps[event.step]
         if event.outcome in ("ok", "unchanged"):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
-            has_recovered = self._is_brief and self._has_recovered(step)
-            note = "; the problems reported for it no longer apply" if has_recovered else ""
-            self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{took}{note}")
+            self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{took}")
             return
         if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
             return
         if step.is_postponed and event.code != events.OPERATOR_AWAITED:  # the last line counts them
             return
-        if self._is_brief and self.view.command == "deploy" and event.outcome == "skipped":
-            if event.reason in self._printed_skips:  # the last line counts the skipped steps
-                return
-            self._printed_skips.add(event.reason)
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
         self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
             self._print_remedy(event.remedy)
-        if self._omits_routine and step.state in BAD:
-            for line in step.logs:
-                self._print_log_line(line)
 
     def _print_release_applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
@@ -379,23 +317,23 @@ class LineRenderer(Renderer):
     def _print_dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
         if self._printed_records.get(key) != event.records:
-            is_first = not self._printed_records
+            self._print_records(event)
             self._printed_records[key] = event.records
-            self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
-            is_repeated = self._omits_routine and not is_first
-            for line in api.dns_recipe(event, "table").splitlines()[1 if is_repeated else 0 :]:
-                self._printer.write_unwrapped(" " * (24 + self._width), (line, "bold"))
-            if self.view.needs_manual_records(event) and not is_repeated:
-                forms = ", ".join(form for form in api.dns_forms() if form != "table")
-                command = bevel_tui_command(ANY_PRESET, "dns").spell()
-                self._print_continuation(f"for other formats, run in another terminal: {command} -o {{{forms}}}")
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
-        if self._omits_routine and key not in self._printed_servers and not list_wrong_records([event]):
-            self._printed_servers[key] = (event.time, event.servers)  # new records are missing at first
-        elif last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
+        if last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
             self._printed_servers[key] = (event.time, event.servers)
             for server, answer in event.servers.items():
                 self._print_continuation(f"{server} returns: {answer}")
+
+    def _print_records(self, event: events.DnsWaiting, *, is_repeated: bool = False) -> None:
+        """Print the records to create. With `is_repeated`, the titles and the hint have been printed before."""
+        self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
+        for line in api.dns_recipe(event, "table").splitlines()[1 if is_repeated else 0 :]:
+            self._printer.write_unwrapped(" " * (24 + self._width), (line, "bold"))
+        if self.view.needs_manual_records(event) and not is_repeated:
+            forms = ", ".join(form for form in api.dns_forms() if form != "table")
+            command = bevel_tui_command(ANY_PRESET, "dns").spell()
+            self._print_continuation(f"for other formats, run in another terminal: {command} -o {{{forms}}}")
 
     def _print_dns_ready(self, event: events.DnsReady) -> None:
         self._report(event, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}")
@@ -405,7 +343,7 @@ class LineRenderer(Renderer):
     def _print_check(self, event: events.CheckDone) -> None:
         result = event.result
         if result.status == "warning":  # the summary shows the remedy and the other targets
-            key = ("" if self._omits_routine else result.cluster, result.id, result.code)
+            key = (result.cluster, result.id, result.code)
             if key not in self._printed_warnings:
                 self._printed_warnings.add(key)
                 self._print_line(
@@ -422,7 +360,7 @@ class LineRenderer(Renderer):
                     self._print_continuation(f"cause: {result.trace.cause}")
             if result.remedy:
                 self._print_remedy(result.advice.spell())
-            for fact in () if self._omits_routine else result.evidence:
+            for fact in result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
         elif result.status == "ok" and self._name_retry(result) in self._printed_warnings:
             if not any(self._name_retry(one.result) == self._name_retry(result) for one in self.view.list_retries()):
@@ -450,8 +388,7 @@ class LineRenderer(Renderer):
     def _print_finding(self, event: events.FindingRaised) -> None:
         finding = event.finding
         finding_key = (event.step, finding.severity, finding.cause)
-        is_shared = finding.severity != "error" and any(key[1:] == finding_key[1:] for key in self._printed_findings)
-        if finding_key in self._printed_findings or (is_shared and self._omits_routine):
+        if finding_key in self._printed_findings:
             return
         self._printed_findings.add(finding_key)
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
@@ -461,13 +398,13 @@ class LineRenderer(Renderer):
         self._print_remedy(remedy)
         if command:
             self._print_continuation(f"  $ {command}")
-        for fact in () if self._omits_routine else finding.evidence:
+        for fact in finding.evidence:
             self._print_continuation(f"detail: {fact}", "dim")
 
     def _print_timeout_extended(self, event: events.BudgetExtended) -> None:
         self._report(
             event,
-            _RUN,
+            RUN,
             f"extended the timeout for {self._name_step(event.step) or 'the run'} by {duration(event.seconds)}",
         )
 

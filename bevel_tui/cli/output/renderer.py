@@ -47,7 +47,7 @@ def make_aborted_event(exit_code: ExitCode, error: str | None = None, remedy: st
 
 
 async def render(
-    renderer: Renderer, events: AsyncIterator[AnyEvent], *, tick: float = TICK, clock: Callable[[], float] = time.time
+    renderer: Renderer, events: AsyncIterator[AnyEvent], *, tick: float = TICK, clock: Callable[[], float] | None = None
 ) -> RunFinished:
     """Display a run and return its last event.
 
@@ -59,7 +59,7 @@ async def render(
     async def keep_ticking() -> None:
         while True:
             await asyncio.sleep(tick)
-            renderer.tick(clock())
+            renderer.tick((clock or time.time)())
 
     with renderer:
         try:

@@ -121,6 +121,11 @@ def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: Containe
     )
 
 
+def paraphrase_pull_error(message: str, image: str) -> str:
+    """Return a clause that says why a pull has failed, or "" if the kubelet's message is not recognized."""
+    return _explain_pull(_choose_pull_message([message], image), Pod({}), image)[1]
+
+
 def _list_pull_errors(snapshot: ClusterSnapshot, pod: Pod, image: str) -> list[KubeEvent]:
     return [e for e in events_about(snapshot, pod, "Pod") if e.reason == "Failed" and image in e.message]
 

@@ -41,6 +41,7 @@ _PURPOSES = (
     ("external-chaincode", r"cc-(.*)", "{owner}'s chaincode {0}"),
     ("crds-chart", r".*", "gateway CRDs"),
     ("gateway-defaults", r".*", "gateway settings"),
+    ("gateway-admission", r".*", "gateway admission rules"),
     ("-ingress", r".*", "gateway"),
     ("edge-stack", r".*", "gateway"),
 )

@@ -12,8 +12,10 @@ from bevel_tui.text.display.state_labels import Line, glyph, style
 from bevel_tui.text.display.text_width import Canvas, wrap_briefly
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.fix_lines import Fix, draw_fixes
+from bevel_tui.views.board.run_activity import name_work
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_failed_checks
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.findings.problems import draw_difference_table
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
@@ -45,7 +47,7 @@ def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> l
     spare_numbers = count(1 + max((one.number for one in causes), default=0))
     groups: dict[tuple[str, str], tuple[Problem, list[int]]] = {}
     for number, problem, _ in causes:
-        shown = explain_timeout(view, problem) if is_summary else replace(problem, code="")
+        shown = _rename_places(view, explain_timeout(view, problem)) if is_summary else replace(problem, code="")
         group = groups.setdefault((problem.cause, problem.remedy), (shown, []))
         group[1].append(number or next(spare_numbers))
     lines = [line for problem, numbers in groups.values() for line in _draw_cause(problem, numbers, canvas)]
@@ -53,6 +55,12 @@ def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> l
         lines.append(((f"{_INDENT}and {hidden} more: bevel-tui report", "dim"),))
     fixes = list(draw_fixes(_list_fixes(groups.values()), (), canvas, must_fit=not is_summary))
     return [*lines, (), *fixes] if fixes else lines
+
+
+def _rename_places(view: RunView, problem: Problem) -> Problem:
+    """Name a problem's steps in the terms of the preset, as the lines before a summary do."""
+    names = {qualify_step_name(step): name_work(view, step) for step in view.steps.values()}
+    return replace(problem, places=tuple(dict.fromkeys(names.get(place, place) for place in problem.places)))
 
 
 def _draw_cause(cause: Problem, numbers: Sequence[int], canvas: Canvas) -> list[Line]:

@@ -34,9 +34,11 @@ def summarize_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
     if refused(finished):
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
+        is_update = view.command == "deploy" and finished.was_deployed
+        sentence = f"{subject} could not be {'updated, but it is still deployed' if is_update else done}."
         if finished.code in (Code.DESTRUCTIVE, Code.GATEWAY_SHARED):  # a refusal says itself that nothing was changed
-            return state, f"{subject} could not be {done}."
-        return state, f"{subject} could not be {done}. Nothing was changed."
+            return state, sentence
+        return state, f"{sentence} Nothing was changed."
     if finished.outcome == "ok" and view.command == "destroy":
         kept = view.count_kept_releases()
         if kept:

@@ -5,14 +5,14 @@ from __future__ import annotations
 import io
 
 from bevel_tui.cli.output import summary
-from bevel_tui.cli.output.lines import LineRenderer
+from bevel_tui.cli.output.brief_lines import BriefRenderer
 from bevel_tui.cli.output.text_stream import TextStream
 
 
 def print_lines(*run, until=0, **options) -> list[str]:
     """Return the brief lines of a run, without their times and padding."""
     stream = io.StringIO()
-    renderer = LineRenderer(stream, is_brief=True, **options)
+    renderer = BriefRenderer(stream, **options)
     for event in run:
         renderer.handle(event)
     renderer.tick(until)

@@ -13,6 +13,7 @@ import textwrap
 
 import pytest
 
+from bevel_tui.cli.output.brief_lines import BriefRenderer
 from bevel_tui.cli.output.checks import text as table
 from bevel_tui.cli.output.checks import to_json, verdict
 from bevel_tui.cli.output.choose_renderer import choose, results
@@ -54,10 +55,11 @@ def test_who_gets_which_view(terminal):
         return type(choose(output, stdout=out or terminal(), stderr=err or terminal(), environ=environ))
 
     assert kind() is LiveView
-    assert kind(TERM="dumb") is LineRenderer
+    assert kind(TERM="dumb") is BriefRenderer
     assert kind(NO_COLOR="1") is LiveView
-    assert kind(out=io.StringIO()) is LineRenderer
-    assert kind(err=io.StringIO()) is LineRenderer
+    assert kind(out=io.StringIO()) is BriefRenderer
+    assert kind(err=io.StringIO()) is BriefRenderer
+    assert kind("plain") is LineRenderer
     assert kind("jsonl") is JsonLines
 
 

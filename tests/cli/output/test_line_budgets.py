@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli.output.lines import BRIEF_HEARTBEAT
+from bevel_tui.cli.output.brief_lines import BRIEF_HEARTBEAT
 from bevel_tui.cli.output.live import frame
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records import events
@@ -100,7 +100,7 @@ async def test_a_wait_for_bundles_is_one_line_for_each_operator(tmp_path: Path) 
 def test_a_long_step_shows_that_it_is_alive():
     waiting = events.StepWaiting(time=1, waiting_for=("its image",), **PLACE)
     assert print_lines(*START, waiting, until=BRIEF_HEARTBEAT - 1) == []
-    assert print_lines(*START, waiting, until=BRIEF_HEARTBEAT) == ["still 1 step running: peer0: its image"]
+    assert print_lines(*START, waiting, until=BRIEF_HEARTBEAT) == ["still running: peer0"]
 
 
 @pytest.mark.parametrize(("outcome", "is_shown"), [("ok", False), ("failed", True)])
@@ -126,7 +126,8 @@ def test_a_warning_is_withdrawn_when_its_step_succeeds_unless_a_link_stays_block
     started = START[0].model_copy(update={"steps": (START[0].steps[0].model_copy(update={"kind": kind}),)})
     finding = Finding(code="QUOTA", severity="warning", cluster="east", kind="Pod", name="a", cause="Full.", remedy="x")
     raised = events.FindingRaised(step=PLACE["step"], finding=finding)
-    lines = print_lines(started, raised, events.StepFinished(kind=kind, outcome="ok", duration=2, **PLACE))
+    stalled = events.StepStalled(causes=(finding.id,), **PLACE)
+    lines = print_lines(started, raised, stalled, events.StepFinished(kind=kind, outcome="ok", duration=2, **PLACE))
     assert (lines[-1] == "east ok peer0 in 2.0 s; the problems reported for it no longer apply") == is_withdrawn
 
 
@@ -149,7 +150,7 @@ def test_a_timeout_has_a_code_and_suggests_the_option_that_would_help(budget, su
     finished = events.RunFinished(outcome="timed-out", exit_code=4, duration=3)
     lines = print_summary(RunView.of([START[0], started, ended, finished]))
     cause = lines.index("✗ 1  The time is up")
-    assert lines[cause + 1] == "     [timed-out] · peer0 in east"
+    assert lines[cause + 1] == "     [timed-out] · peer0"
     assert ("--timeout" in " ".join(lines)) == suggests_timeout
 
 

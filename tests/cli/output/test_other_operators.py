@@ -98,12 +98,9 @@ def test_close_is_continued_with_close():
     assert list_commands("\n".join(lines)) == ["bevel-tui close trade.yaml"]
 
 
-def test_only_the_steps_behind_a_wait_are_skipped_quietly():
+def test_the_steps_behind_a_wait_or_a_failure_are_skipped_quietly():
     failure = [end_step("peer0", "failed"), end_step("probe", reason="needs peer0")]
-    assert print_lines(start(), *postpone(), *failure) == [
-        "east failed peer0 after 0.0 s",
-        "east skipped probe: needs peer0",
-    ]
+    assert print_lines(start(), *postpone(), *failure) == ["east failed peer0 after 0.0 s"]
     stream = io.StringIO()
     renderer = LineRenderer(stream)
     for event in (start(), *postpone()):

@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from bevel_tui.clusters import jobs
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.rules.images import paraphrase_pull_error
 from bevel_tui.kubernetes_objects.restricted_job import restricted_job
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -26,7 +27,7 @@ from bevel_tui.plan.decide.decision import NewImages, will_change
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import LogLine, Notice
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import ContainerStatus, JsonView, KubeEvent, MutableObject, Pod
 from bevel_tui.records.problem import Problem
@@ -89,7 +90,7 @@ async def _test_pull(ctx: RunContext, new: NewImages) -> None:
     pull = await pull_images(ctx.network, ctx.clusters[new.cluster], new)
     if pull.obstacle:
         _report_untested(ctx, f"{join_names(new.images)} in cluster {new.cluster}", pull.obstacle)
-    pull.require_success(new.cluster)
+    pull.require_success(ctx, new.cluster)
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,17 +105,21 @@ class ImagePull:
         """The container whose pull has failed, if any."""
         return next(filter(_has_failed, self.statuses), None)
 
-    def require_success(self, cluster: str) -> None:
-        """Raise BevelError if a pull has failed."""
+    def require_success(self, ctx: RunContext, cluster: str) -> None:
+        """Raise BevelError if a pull has failed. The kubelet's message is logged, and only quoted if it is unknown."""
         failure = self.failure
-        if failure is not None:
-            raise BevelError(
-                Code.NOT_ADMITTED,
-                f"Cluster {cluster} cannot pull the image {failure.image}, so no node was stopped for it.",
-                details=(failure.waiting.message or failure.waiting.reason,),
-                remedy="Correct the version or the image in the preset. If it is right, check that the registry has the "
-                "image, and that the cluster can reach it and log in. Then deploy again.",
-            )
+        if failure is None:
+            return
+        message = failure.waiting.message or failure.waiting.reason
+        ctx.emit(LogLine(cluster=cluster, source="kubelet", text=message))
+        reason = paraphrase_pull_error(message, failure.image)
+        raise BevelError(
+            Code.NOT_ADMITTED,
+            f"Cluster {cluster} cannot pull the image {failure.image}, so no node was stopped for it.",
+            details=(f"The pull failed because {reason}." if reason else message,),
+            remedy="Correct the version or the image in the preset. If it is right, check that the registry has the "
+            "image, and that the cluster can reach it and log in. Then deploy again.",
+        )
 
 
 async def pull_images(network: Network, access: ConnectedCluster, new: NewImages) -> ImagePull:

@@ -70,7 +70,7 @@ async def _resolve_for_run(ctx: RunContext, image: TaggedImage) -> str:
     step = image.step
     ctx.report_wait(step, f"the pull of {image.pulled}")
     digest, pull = await resolve_tag(ctx.network, ctx.access(step), image)
-    pull.require_success(step.cluster)
+    pull.require_success(ctx, step.cluster)
     if not digest:
         text = (
             f"The server of {image.image.subject} in {step.namespace} runs {image.pulled} by its tag, because "

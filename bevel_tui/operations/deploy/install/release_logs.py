@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error
 from bevel_tui.operations.deploy.install.job_errors import JobErrors
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.events import LogLine
+from bevel_tui.records.events import JOB_PROGRESS, LogLine
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.operator_waits import OperatorWait
@@ -146,7 +146,7 @@ class ReleaseLogs:
         self.operator_wait = wait if self._progress else None
         self._progress = line
         if wait is None:
-            ctx.notify(step, text, code="job-progress")
+            ctx.notify(step, text, code=JOB_PROGRESS)
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
         """Return whether a terminated container is already running again.

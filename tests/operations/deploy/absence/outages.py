@@ -10,7 +10,7 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.cli.output import summary as run_summary
-from bevel_tui.cli.output.lines import LineRenderer
+from bevel_tui.cli.output.brief_lines import BriefRenderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
@@ -65,7 +65,7 @@ async def expect_refusal(deployed, wanted, *selected, **options):
 def render(events):
     """Return the log and the summary that the command line prints for a successful deployment."""
     log, summary = io.StringIO(), io.StringIO()
-    renderer = LineRenderer(log, is_brief=True)
+    renderer = BriefRenderer(log)
     for event in events:
         renderer.handle(event)
     assert events[-1].exit_code == 0, (events[-1].error, events[-1].remedy)

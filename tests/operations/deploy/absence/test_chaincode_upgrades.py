@@ -38,7 +38,7 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
     third = edit(second, (f"{CODE}.collections", PRICES))
     async with simulate_outage(deployed, "north"):
         log, summary = render(await deploy(deployed, second))
-        assert log.count("cluster north") == 3  # the notice, the pending changes and the Ledger line
+        assert log.count("cluster north") == 2  # the notice and the pending changes
         assert "is deployed, but cluster north was skipped and changes are pending" in summary
         assert "pending for bank: version 2 of chaincode assets and network policies." in summary
         assert "1 of 3 orderers are not participating in channel orders; cluster north is not responding" in summary
