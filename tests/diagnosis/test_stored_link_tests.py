@@ -120,6 +120,14 @@ def test_missing_peers_mark_the_cluster_that_was_cut_off(peers, suspects):
     assert [finding.cluster for finding in findings if finding.code == "LEDGER-MESH"] == suspects
 
 
+def test_a_cut_in_the_middle_of_a_reading_marks_the_node_with_the_fewest_peers():
+    network = describe_network("besu", ("maker", "east", 2, 0), ("carrier", "west", 2, 0), ("bank", "north", 2, 0))
+    before, after = (besu_pages(peers, per_cluster(1, 1, 1)) for peers in (per_cluster(5, 5, 5), per_cluster(3, 3, 1)))
+    snapshot = take_snapshot(network, lambda node: (before if node.release == "validator-bank-1" else after)(node))
+    (finding,) = (finding for finding in diagnose(snapshot).findings if finding.code == "LEDGER-MESH")
+    assert (finding.cluster, finding.name) == ("north", "validator-bank-2")
+
+
 def test_partition_without_a_test_lists_the_rules_for_all_ports():
     (partition,) = (one for one in diagnose(observe(PARTITIONED, "")).findings if one.code == "NET-PARTITION")
     assert partition.remedy.splitlines()[1:] == [
