@@ -33,6 +33,10 @@ from bevel_tui.sandbox.ledger_certificates import (
 DAY = 86400.0
 ROOT, ROOT_KEY = create_authority(make_subject("", "Head office"), [], days=9000)
 ASK_ISSUER = "it is not self-signed, so its issuer has to renew it (CN=Head office)"
+NOT_SUPPORTED = (
+    "renewing an intermediate CA is not supported (its issuer is CN=Head office). Don't put a reissued certificate into "
+    "the channels, because that can lock the administrator out; see docs/certificates.md#your-companys-ca"
+)
 SUPPLIED = "bevel-tui did not generate it, so you have to replace it yourself"
 
 
@@ -80,13 +84,13 @@ def make_fabric_secrets(ca, ca_key, peer_days):
     [
         (3000, 300, True, []),
         (100, 10, False, [("due", "peer", "")]),
-        (10, 10, False, [("left", "peer", "no certificate can outlive its CA, so the CA has to be renewed first")]),
+        (10, 10, False, [("left", "peer", "no certificate can outlive its CA, which this run does not renew")]),
     ],
 )
-def test_intermediate_fabric_ca_is_left_to_its_issuer(ca_days, peer_days, authorities, others):
+def test_renewing_an_intermediate_fabric_ca_is_refused(ca_days, peer_days, authorities, others):
     secrets = make_fabric_secrets(*create_intermediate(ca_days), peer_days)
     reports = list_reports("fabric-one-cluster", secrets, authorities=authorities)
-    assert reports == [("left", "ca", ASK_ISSUER), *others]
+    assert reports == [("left", "ca", NOT_SUPPORTED), *others]
 
 
 def make_root_secrets(days):

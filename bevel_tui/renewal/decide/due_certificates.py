@@ -18,7 +18,6 @@ from bevel_tui.plan.observed.user_states import find_record, find_users, list_un
 from bevel_tui.platforms.common.certificates.enrolment_records import (
     REVOKED,
     EnrolledIdentity,
-    describe_issuer,
     is_self_signed,
     parse_certificate,
 )
@@ -36,7 +35,12 @@ _MIN_CA_LIFETIME = 548 * 86400.0
 #: after this long, an unfinished run no longer prevents the CA from being renewed again
 _UNFINISHED_RUN_WINDOW = timedelta(days=30)
 _EXPIRED = "the ledger identifies this administrator by an expired certificate, so a new one cannot be registered"
-_LIMITED_BY_CA = "no certificate can outlive its CA, so the CA has to be renewed first"
+_LIMITED_BY_CA = "no certificate can outlive its CA, which this run does not renew"
+#: Fabric validates an identity at its own start date, which a reissued intermediate certificate usually postdates.
+_INTERMEDIATE = (
+    "renewing an intermediate CA is not supported (its issuer is {issuer}). Don't put a reissued certificate into the "
+    "channels, because that can lock the administrator out; see docs/certificates.md#your-companys-ca"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,7 +164,7 @@ def _find_reason_to_leave_ca(org: OrganizationCertificates, wanted: RenewalScope
     """Return why a CA certificate that is due must not be overwritten, or "" if it can be renewed."""
     ca = parse_certificate(org.known.ca_before or org.known.ca)
     if not is_self_signed(ca):
-        return describe_issuer(ca)
+        return _INTERMEDIATE.format(issuer=ca.issuer.rfc4514_string())
     consent = f"{ROOT}{org.organization.name}"
     if org.is_ca_supplied and org.known.ca_before is None and consent not in wanted.allowed:
         return f"you have supplied this root; to replace its certificate with a longer one for the same key, add: --allow-destructive {consent}"
