@@ -58,11 +58,12 @@ def create_key(preset: str | None, rotate: bool, replace: bool, yes: bool, kubec
         confirm("Discard your signing key?", yes=yes, details=(loss,))
     change: KeyChange = "rotate" if rotate else "replace" if replace else "create"
     keys = asyncio.run(api.create_signing_keys(network, change, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
+    # These lines are pasted into a preset, so they are not wrapped.
     if network.consortium is None and network.organizations[0].managed:
-        _write_lines("consortium:", f"  id: {uuid.uuid4()}  # random; any one will do, if all copies have the same")
-    _write_lines("organizations:")
+        click.echo(f"consortium:\n  id: {uuid.uuid4()}  # random; any one will do, if all copies have the same")
+    click.echo("organizations:")
     for key in keys:
-        _write_lines(f"  - name: {key.organization}", f"    signing_key: {key.public_key}")
+        click.echo(f"  - name: {key.organization}\n    signing_key: {key.public_key}")
     for key in keys:
         verb = "Created" if key.is_new else "Found"
         print_text(f"{verb} the signing key of {key.organization} in its cluster.", err=True)

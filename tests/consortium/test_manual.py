@@ -9,6 +9,7 @@ from textwrap import dedent
 import pytest
 import yaml
 
+from bevel_tui.cli.output import text_stream
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.consortium.operators import create_repository
 from tests.deployed import SPEED
@@ -37,9 +38,12 @@ async def test_two_operators_follow_the_manual(tmp_path, monkeypatch):
         with environment(KUBECONFIG=str(sandbox.kubeconfig)):
             shell = Shell(asyncio.get_running_loop())
             for organization, line in zip(draft["organizations"], list_lines("bevel-tui handoff key"), strict=True):
-                result = await shell.run(line)
+                with monkeypatch.context() as terminal:
+                    terminal.setattr(text_stream, "measure_terminal", lambda _: 80)
+                    result = await shell.run(line)
                 assert result.code == 0, str(result)
-                (organization["signing_key"],) = re.findall(r"signing_key: (.+)", result.output)
+                (entry,) = yaml.safe_load(result.output.partition("Created the signing key")[0])["organizations"]
+                organization.update(entry)
             agreement["consortium"]["exchange"]["git"] = str(create_repository(tmp_path / "exchange.git"))
             preset.write_text(yaml.safe_dump(draft | agreement))
 
