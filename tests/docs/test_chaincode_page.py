@@ -113,7 +113,8 @@ async def test_a_folder_is_deployed_called_and_changed(
         (source / "main.go").write_text("package main\n// changed\n")
         preset.write_text(preset.read_text().replace("500ms", "1s").replace("example.com/team", "example.com/old"))
         (deployment,) = (one.text for one in list_commands(PAGE) if "--registry" in one.text)
-        output = await type_command(deployment.replace("my-network.yaml", preset.name), capfd)
+        # the edited batch is a change beyond the chaincode, so the run needs a confirmation
+        output = await type_command(deployment.replace("my-network.yaml", f"{preset.name} --yes"), capfd)
         second = channels["audit"].committed["assets"]
         assert second.sequence == 2
         assert second.version != first.version
