@@ -21,6 +21,7 @@ from h2.config import H2Configuration
 from h2.connection import H2Connection
 from h2.exceptions import ProtocolError
 
+from bevel_tui.platforms.ethereum.rpc_interfaces import PLACEHOLDER_SCRIPT
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, frame_message, send_within_window
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.shared_state import Component, SimulatedHttpResponse, World
@@ -78,9 +79,14 @@ def _is_authorized(component: Component, request: web.BaseRequest) -> bool:
 
 
 def accepts_passwords(pod: Object) -> bool:
-    """Return whether a pod's token proxy has the code for basic authentication, which that of 0.12.0 lacks."""
+    """Return whether a pod's token proxy has the code for basic authentication, which that of 0.12.0 lacks.
+
+    A placeholder chart stands for the current proxy.
+    """
     commands = (container.get("command", ()) for container in pod["spec"]["containers"])
-    return any(_PASSWORD_CODE in argument for command in commands for argument in command)
+    return any(
+        _PASSWORD_CODE in argument or argument == PLACEHOLDER_SCRIPT for command in commands for argument in command
+    )
 
 
 def has_token(authorization: str, token: str) -> bool:

@@ -253,7 +253,9 @@ def node_set(
     if has_proxy(chart):
         with_token = TOKEN_PROXY in chart.step.patches
         container["volumeMounts"].append({"name": "ipc", "mountPath": rpc_interfaces.IPC_FOLDER})
-        containers.append(rpc_interfaces.build_proxy(HOOKS_IMAGE, "// rpc_proxy.js", with_token=with_token))
+        containers.append(
+            rpc_interfaces.build_proxy(HOOKS_IMAGE, rpc_interfaces.PLACEHOLDER_SCRIPT, with_token=with_token)
+        )
         volumes = [*volumes, *rpc_interfaces.build_proxy_volumes(name, with_token=with_token)]
     labels = manifest_builders.labels(
         release, namespace, name=f"{variant.name}-statefulset", component=variant.name, part_of=name, app=release
