@@ -50,6 +50,9 @@ def command(
 ) -> None:
     """Write a preset for a network deployed with Bevel's playbooks, Flux or `helm install`. The command does not change the clusters.
 
+    It does not read installed chaincodes, or Argo CD's `valueFiles`. With Argo CD, each chart's folder must be named
+    after the chart. Substrate must have been deployed with Bevel v1.3.0.
+
     \b
     Examples:
       bevel-tui adopt --context east --context west --file my-network.yaml

@@ -84,6 +84,9 @@ def command(
     A backup never overwrites an earlier one. If an organization, a key, or a needed or requested volume is missing, the command saves
     everything else and exits with an error.
 
+    Copying volumes needs any proxy to pass WebSockets. For a stopped network with a private registry, the registry's
+    credentials must be in your environment.
+
     \b
     Examples:
       bevel-tui backup --to age1...

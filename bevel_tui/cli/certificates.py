@@ -44,6 +44,7 @@ def command(
 
     Without a preset, the command lists certificates for all networks in your contexts. It reads no private keys and
     changes nothing. If you do not have permission to read Secrets, the command lists the certificates that the gateways present.
+    It does not open PKCS #12 key stores.
 
     Exit codes: 0 on success, or 3 if no cluster could be used. With --exit-code, the command also exits with 7 if a
     certificate expires within the period, or with 3 if no expiring certificates were found but some certificates could

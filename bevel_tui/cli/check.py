@@ -45,7 +45,7 @@ _COMPLETED_CODES = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 @click.option(
     "--transaction",
     is_flag=True,
-    help="Send a zero-value transaction in one cluster and read it back in all other clusters.",
+    help="Send a zero-value transaction in one cluster and read it back in all other clusters. On Indy, it leaves an identity on the ledger.",
 )
 @click.option(
     "--fail-on-exposure",

@@ -71,7 +71,8 @@ def command(
     The next run resumes an interrupted renewal.
 
     In a Fabric network, no certificate can outlive its CA. If a CA certificate expires in less than 18 months,
-    bevel-tui renews that certificate first and replaces it in the channels.
+    bevel-tui renews that certificate first and replaces it in the channels. In Fabric 2.2, only organizations with
+    orderers can replace it in the system channel. Corda's node certificates and their CAs are not renewed.
 
     \b
     Examples:
