@@ -20,6 +20,7 @@ def _parse_arguments(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("--contexts", default="", help="comma-separated names of the kubeconfig contexts")
     parser.add_argument("--context", action="append", default=[], help="add a context; its name may contain commas")
     parser.add_argument("--domain", action="append", default=[], help="a DNS zone to serve from startup")
+    parser.add_argument("--fault", action="append", default=[], help="a fault to simulate from startup: NAME[:TARGET]")
     parser.add_argument("--speed", type=float, default=1.0, help="speed relative to real time (default: 1)")
     parser.add_argument("--state", type=Path, default=None, help="folder for the kubeconfig (default: XDG state)")
     parser.add_argument("--follow-parent", action="store_true", help="exit when stdin is closed")
@@ -52,6 +53,7 @@ def main(argv: list[str] | None = None) -> int:
                 speed=options.speed,
                 state_dir=options.state,
                 domains=options.domain,
+                faults=options.fault,
                 ready=_print_path,
                 follow_parent=options.follow_parent,
             )

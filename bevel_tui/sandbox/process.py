@@ -243,6 +243,7 @@ async def start(
     speed: float = 1.0,
     state_dir: Path | None = None,
     domains: Sequence[str] = (),
+    faults: Sequence[str] = (),
 ) -> SandboxHandle:
     """Start ``python -m bevel_tui.sandbox`` and wait for its kubeconfig.
 
@@ -253,6 +254,8 @@ async def start(
         command += ["--context", context]
     for domain in domains:
         command += ["--domain", domain]
+    for fault in faults:
+        command += ["--fault", fault]
     if state_dir is not None:
         command += ["--state", str(state_dir)]
     process = await asyncio.create_subprocess_exec(
@@ -286,12 +289,14 @@ async def start(
 
 
 @asynccontextmanager
-async def start_in_background(contexts: Sequence[str], *, speed: float) -> AsyncIterator[asyncio.Task[SandboxHandle]]:
+async def start_in_background(
+    contexts: Sequence[str], *, speed: float, faults: Sequence[str] = ()
+) -> AsyncIterator[asyncio.Task[SandboxHandle]]:
     """Run a sandbox for the duration of the context, and yield the task that waits for it to `start`.
 
     If it has failed to start, leaving the context raises that BevelError.
     """
-    starting = asyncio.create_task(start(contexts, speed=speed))
+    starting = asyncio.create_task(start(contexts, speed=speed, faults=faults))
     try:
         await asyncio.sleep(0)  # the task creates the process, which starts up even while the caller blocks the loop
         yield starting

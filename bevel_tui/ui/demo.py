@@ -1,8 +1,9 @@
 """The guided demo, which adds a banner to the regular screens that explains each stage and which key to press next.
 
 The demo deploys its network without asking anything, and opens the dashboard. A sample client then keeps writing to the
-ledger through two faults. The first cuts off a cluster, which the ledger survives. The second stops the ledger, and the
-user repairs it from the dashboard. The last step offers the wizard. `views.demo_guide` decides what comes next.
+ledger through three faults. The first cuts off a cluster, which the ledger survives. The second stops the ledger, and the
+user repairs it from the dashboard. The third is an upgrade that fails, which the user rolls back. The last step offers
+the wizard. `views.demo_guide` decides what comes next.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
+from bevel_tui.diagnosis.rules.failed_changes import CHANGE_FAILED
+from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import close_screens_above
@@ -30,6 +33,7 @@ if TYPE_CHECKING:
 
 #: Seconds that the network gets to recover by itself before the demo offers to deploy it again
 _RECOVERY_SECONDS = 45.0
+_NODE_STOPPED = "WL-ZERO"
 
 
 class DemoSandbox(Protocol):
@@ -46,6 +50,8 @@ class DemoSandbox(Protocol):
     async def set_partition(self, *, is_cut: bool) -> None: ...
 
     async def stop_ledger(self) -> None: ...
+
+    async def upgrade(self) -> None: ...
 
 
 class DemoApp(BevelApp):
@@ -89,9 +95,9 @@ class DemoApp(BevelApp):
 
     # ------------------------------------------------------------ the banner
 
-    def _is_node_stopped(self) -> bool:
+    def _has_finding(self, code: str) -> bool:
         findings = (finding for screen in self._list_dashboards() for finding in screen.source.diagnosis.findings)
-        return any(finding.code == "WL-ZERO" for finding in findings)
+        return any(finding.code == code for finding in findings)
 
     def _update_progress(self) -> None:
         if not self._has_started and any(session.deployed for session in self.sessions):
@@ -99,8 +105,13 @@ class DemoApp(BevelApp):
             self.run_worker(self._follow_client(), group="client")
             self.run_worker(self._sandbox.test_links(), group="links")
             self._show_dashboard()
-        self._progress.has_stopped_node |= self._is_node_stopped()
-        is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not self._is_node_stopped()
+        self._progress.has_stopped_node |= self._has_finding(_NODE_STOPPED)
+        if self._progress.upgrade == "started" and self._has_finding(CHANGE_FAILED):
+            self._progress.upgrade = "failed"
+        if self._progress.upgrade == "failed" and any(one.has_succeeded and not one.is_past for one in self.sessions):
+            self._show_dashboard()  # the rollback has finished, and the board shows the result
+        has_fault = self._progress.upgrade == "started" or any(map(self._has_finding, (_NODE_STOPPED, CHANGE_FAILED)))
+        is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not has_fault
         if not is_recovering:
             self._recovery_deadline = self.clock() + _RECOVERY_SECONDS
 
@@ -113,7 +124,8 @@ class DemoApp(BevelApp):
             self._progress,
             self._read_state(self._deployment.network.name),
             has_active_run=has_active_run,
-            is_node_stopped=self._is_node_stopped(),
+            is_node_stopped=self._has_finding(_NODE_STOPPED),
+            is_change_failed=self._has_finding(CHANGE_FAILED),
             is_checking_repair=any(outcome and outcome.state == "waiting" for outcome in outcomes),
             is_overdue=self.clock() > self._recovery_deadline,
         )
@@ -188,6 +200,8 @@ class DemoApp(BevelApp):
                 finally:
                     self._progress.is_stopping_nodes = False
                 self._follow_fault(has_changed_links=False)
+            case "upgrade":
+                await self._upgrade()
             case "redeploy":
                 options = replace(self._deployment.options, check=self._has_started)
                 await self.push_screen(DeployScreen(replace(self._deployment, options=options)))
@@ -198,6 +212,16 @@ class DemoApp(BevelApp):
             case "open-wizard":
                 self.wants_wizard = True
                 self.exit(0)
+
+    async def _upgrade(self) -> None:
+        self._progress.upgrade = "started"
+        self._show_dashboard()
+        self._follow_fault(has_changed_links=False)
+        try:
+            await self._sandbox.upgrade()
+        except BevelError:
+            self._progress.upgrade = "pending"
+            raise
 
     def _follow_fault(self, *, has_changed_links: bool) -> None:
         for dashboard in self._list_dashboards()[:1]:

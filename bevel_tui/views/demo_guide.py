@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.client_report import ClientReport
     from bevel_tui.views.network_state import StateName
 
-DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard", "open-wizard"]
+DemoMove = Literal["cut", "reconnect", "stop-node", "upgrade", "redeploy", "show-run", "show-dashboard", "open-wizard"]
 
 
 @dataclass(slots=True)
@@ -23,6 +23,8 @@ class DemoProgress:
     firewall: Literal["pending", "cut", "removed"] = "pending"
     #: Set once the dashboard reports the stopped node, because the network still looks healthy until then
     has_stopped_node: bool = False
+    #: "failed" once the dashboard reports the failure, for the same reason
+    upgrade: Literal["pending", "started", "failed"] = "pending"
     is_stopping_nodes: bool = False
     isolated_cluster: str = "a cluster"
 
@@ -36,7 +38,7 @@ class DemoGuide(NamedTuple):
 
     @property
     def banner(self) -> str:
-        return f"Demo {self.step}/4: {self.text}"
+        return f"Demo {self.step}/5: {self.text}"
 
 
 STARTING = DemoGuide(1, "Starting a Besu network on three simulated clusters.")
@@ -49,6 +51,7 @@ _WAITING_TEXTS = {
     1: "Watch the network recover.",
     2: "The cluster is connected again. Watch its nodes catch up.",
     3: "The dashboard now checks that the network has recovered.",
+    4: "The dashboard now checks that the node is back.",
 }
 
 
@@ -58,6 +61,7 @@ def choose_guide(
     *,
     has_active_run: bool = False,
     is_node_stopped: bool = False,
+    is_change_failed: bool = False,
     is_checking_repair: bool = False,
     is_overdue: bool = False,
 ) -> DemoGuide:
@@ -70,6 +74,8 @@ def choose_guide(
         return DemoGuide(2, text.format(progress.isolated_cluster), "reconnect")
     if progress.is_stopping_nodes:
         return DemoGuide(3, "A script is scaling nodes to 0. Watch the client.", "show-dashboard")
+    if progress.upgrade == "started":
+        return DemoGuide(4, "A pipeline deploys a mistyped version, untested. Watch the board.", "show-dashboard")
     step = _count_steps(progress)
     if has_active_run:
         return DemoGuide(step, "The demo continues when this run has finished.", "show-run")
@@ -80,6 +86,8 @@ def choose_guide(
     if state in ("asking", "deploying"):
         is_repairing = state == "deploying" and progress.has_stopped_node
         return DemoGuide(step, "Repairing the network." if is_repairing else "Checking the network.", "show-dashboard")
+    if is_change_failed:
+        return DemoGuide(step, "The upgrade stopped at its first node. Press a to roll it back.", "redeploy")
     if state in ("stopped", "removed", "absent", "unfinished", "waiting", "awaiting"):
         return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
     if is_node_stopped:
@@ -90,10 +98,14 @@ def choose_guide(
         return DemoGuide(step, _WAITING_TEXTS[step], "show-dashboard")
     if not progress.has_stopped_node:
         return DemoGuide(2, "It has caught up. Press Ctrl+N for an outage that you can repair.", "stop-node")
-    return DemoGuide(4, "Repaired. Press Ctrl+N to set up your own network, or q to quit.", "open-wizard")
+    if progress.upgrade == "pending":
+        return DemoGuide(3, "Repaired. Press Ctrl+N for an upgrade that goes wrong.", "upgrade")
+    return DemoGuide(5, "Rolled back. Press Ctrl+N to set up your own network, or q to quit.", "open-wizard")
 
 
 def _count_steps(progress: DemoProgress) -> int:
+    if progress.upgrade != "pending":
+        return 4
     if progress.has_stopped_node:
         return 3
     return 1 if progress.firewall == "pending" else 2

@@ -21,7 +21,7 @@ class ServedSandbox:
         self._runtime.descriptions.changed()
 
 
-async def start_sandbox(contexts: Sequence[str], *, speed: float) -> ServedSandbox:
+async def start_sandbox(contexts: Sequence[str], *, speed: float, faults: Sequence[str] = ()) -> ServedSandbox:
     stack = AsyncExitStack()
-    served = serve([ClusterSpec(context) for context in contexts], speed=speed, logs_blocks=True)
+    served = serve([ClusterSpec(context) for context in contexts], speed=speed, faults=faults, logs_blocks=True)
     return ServedSandbox(await stack.enter_async_context(served), stack)

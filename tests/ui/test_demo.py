@@ -30,7 +30,7 @@ async def test_following_every_suggestion_ends_healthy():
         user = DeployScreenUser(app, pilot)
         await follow(
             user,
-            ("", "Demo 1/4"),
+            ("", "Demo 1/5"),
             ("", "The network is running", "Healthy", "6, needs 4", "✓ Client is writing"),
         )
         open_items = app.screen.source.list_open_items(demo.network.name)
@@ -40,17 +40,22 @@ async def test_following_every_suggestion_ends_healthy():
             ("b", "✓ transfer(0x"),
             ("ctrl+n", "The ledger survives", "Degraded", "✓ Client is writing"),
             ("ctrl+n", "It has caught up", "Healthy", ", 0 failed"),
-            ("ctrl+n", "Demo 3/4", "Down", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "Demo 3/5", "Down", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
             ("a", "Repair network", "Not now"),
         )
         await press_yes(pilot)
         await follow(
-            user, ("", "set up your own network", "✓ The repair of", "Healthy", "6, needs 4", "✓ Client is writing")
+            user,
+            ("", "an upgrade that goes wrong", "✓ The repair of", "Healthy", "6, needs 4", "✓ Client is writing"),
+            ("ctrl+n", "Press a to roll it back", "A change failed on", "✓ Client is writing"),
+            ("a", "Roll back demo", "Not now"),
         )
+        await press_yes(pilot)
+        await follow(user, ("", "set up your own network", "Healthy", "6, needs 4", "✓ Client is writing"))
         await pilot.press("q")
     assert app.return_value == 0
     assert not app.wants_wizard
-    assert len(app.sessions) == 2
+    assert len(app.sessions) == 3
 
 
 @pytest.mark.repeated
@@ -72,7 +77,7 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy(monkeypatch
             ("ctrl+n", "The network is running"),
             ("ctrl+n escape", "return to the dashboard"),
             ("ctrl+n", "The ledger survives"),
-            ("ctrl+t y ctrl+n", "Demo 2/4"),  # the firewall is removed while the links are being tested
+            ("ctrl+t y ctrl+n", "Demo 2/5"),  # the firewall is removed while the links are being tested
         )
         while not app.wants_wizard:
             app.action_next()
@@ -82,7 +87,7 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy(monkeypatch
 
 def test_quitting_during_the_start_leaves_nothing_behind(tmp_path):
     with run_in_pseudo_terminal(tmp_path, "demo") as terminal:
-        terminal.wait("Demo 1/4")
+        terminal.wait("Demo 1/5")
         terminal.text("q")
         assert terminal.ended() == 0
     assert terminal.said("open the wizard") and not terminal.said("Traceback")
@@ -95,7 +100,15 @@ def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
     with run_in_pseudo_terminal(tmp_path, "setup", "--kubeconfig", "mine.yaml") as terminal:
         terminal.wait("Take the tour")
         terminal.keys("Down", "Down", "Down", "Enter")
-        for text in ("to cut off", "reconnects it", "It has caught up", "to undo it", "your own network"):
+        for text in (
+            "to cut off",
+            "reconnects it",
+            "It has caught up",
+            "to undo it",
+            "goes wrong",
+            "roll it back",
+            "your own network",
+        ):
             terminal.wait(text, wait_timeout=400)  # two of these wait for a whole deployment
             terminal.text("\x0e")
         terminal.wait("New network")

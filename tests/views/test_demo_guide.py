@@ -11,22 +11,29 @@ from bevel_tui.sandbox.practice import choose_outage
 from bevel_tui.views.demo_guide import DemoProgress, choose_guide
 from bevel_tui.views.network_state import StateName
 
-PROGRESS = [DemoProgress(*each) for each in product(("pending", "cut", "removed"), (False, True))]
+FAULTS = (("pending", "cut", "removed"), (False, True), ("pending", "started", "failed"))
+PROGRESS = [DemoProgress(*each) for each in product(*FAULTS)]
 GUIDES = [
-    (progress, state, choose_guide(progress, state, is_node_stopped=is_stopped))
-    for progress, state, is_stopped in product(PROGRESS, (None, *get_args(StateName)), (False, True))
+    (
+        progress,
+        state,
+        choose_guide(progress, state, is_node_stopped=cause == "node", is_change_failed=cause == "change"),
+    )
+    for progress, state, cause in product(PROGRESS, (None, *get_args(StateName)), ("", "node", "change"))
 ]
 
 
-def test_the_demo_only_ends_with_a_healthy_network_after_the_repair():
+def test_the_demo_only_ends_with_a_healthy_network_after_the_repair_and_the_rollback():
     ends = {
-        (done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.move == "open-wizard"
+        (done.firewall, done.has_stopped_node, done.upgrade, state)
+        for done, state, guide in GUIDES
+        if guide.move == "open-wizard"
     }
-    assert ends == {("pending", True, "running"), ("removed", True, "running")}
+    assert ends == {("pending", True, "failed", "running"), ("removed", True, "failed", "running")}
 
 
 def test_no_fault_is_added_to_an_unhealthy_network():
-    assert {state for _, state, guide in GUIDES if guide.move in ("cut", "stop-node")} == {"running"}
+    assert {state for _, state, guide in GUIDES if guide.move in ("cut", "stop-node", "upgrade")} == {"running"}
 
 
 def test_the_firewall_is_removed_before_anything_is_redeployed():
@@ -36,6 +43,12 @@ def test_the_firewall_is_removed_before_anything_is_redeployed():
 
 def test_the_demo_does_not_end_before_the_repair_is_verified():
     assert choose_guide(DemoProgress("removed", True), "running", is_checking_repair=True).step == 3
+
+
+@pytest.mark.parametrize("state", ["running", "degraded", "unfinished"])
+def test_a_failed_upgrade_asks_for_the_rollback(state):
+    guide = choose_guide(DemoProgress("removed", True, "failed"), state, is_change_failed=True)
+    assert guide.banner == "Demo 4/5: The upgrade stopped at its first node. Press a to roll it back."
 
 
 def test_a_recovering_network_is_only_redeployed_if_it_takes_too_long():

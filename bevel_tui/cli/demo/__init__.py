@@ -42,11 +42,13 @@ organizations:
 """
 _CONTEXTS = ("bevel-east", "bevel-west", "bevel-north")
 _DEPLOYMENT_SPEED = 100.0
+#: a version that the simulated registry does not have
+BROKEN_VERSION = "26.11.99"
 
 
 @click.command(cls=help_format.ClickCommand)
 def command(open_wizard: Callable[[], int] = run_wizard) -> int:
-    """Watch a network on three simulated clusters survive the loss of one, and repair an outage.
+    """Watch a network on three simulated clusters survive a lost cluster, an outage and a failed upgrade.
 
     The demo needs no cluster, containers or Internet access. Without a terminal, it prints plain text.
 
@@ -66,10 +68,12 @@ async def start_demo() -> AsyncIterator[DemoNetwork]:
     """Run the demo's clusters for the duration of the context, without waiting for them to start."""
     from bevel_tui.sandbox.process import start_in_background
 
-    async with start_in_background(_CONTEXTS, speed=_DEPLOYMENT_SPEED) as sandbox:
+    async with start_in_background(
+        _CONTEXTS, speed=_DEPLOYMENT_SPEED, faults=[f"image-missing:*:{BROKEN_VERSION}"]
+    ) as sandbox:
         from bevel_tui.cli.demo.demo_network import DemoNetwork
 
-        yield DemoNetwork(PRESET, sandbox)
+        yield DemoNetwork(PRESET, sandbox, BROKEN_VERSION)
 
 
 async def _print_text() -> int:

@@ -6,14 +6,18 @@ import asyncio
 import os
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 
 from bevel_tui import api
+from bevel_tui.api.inventory import read_deployed
 from bevel_tui.clusters.helm import choose_driver, sdk_driver
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.operations.watch.watch import Watching
 from bevel_tui.records.client_report import ClientReport
+from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox import practice
 from bevel_tui.sandbox.process import SandboxHandle
 
@@ -28,7 +32,8 @@ _HELM_PROCESSES = 3
 class DemoNetwork:
     """A network in a sandbox that may still be starting. Enter `open_clusters` before calling any other method."""
 
-    def __init__(self, preset: str, sandbox: asyncio.Task[SandboxHandle]) -> None:
+    def __init__(self, preset: str, sandbox: asyncio.Task[SandboxHandle], broken_version: str) -> None:
+        self.broken_version = broken_version
         self._sandbox = sandbox
         self.network = parse(preset)
         self.isolated_cluster = self.network.clusters[-1]
@@ -72,3 +77,37 @@ class DemoNetwork:
     async def stop_ledger(self) -> None:
         """Scale so many validators to 0 that the ledger stops."""
         await practice.stop_ledger(self.network, self.kubeconfig)
+
+    async def upgrade(self) -> None:
+        """Deploy `broken_version`, as a pipeline would. Raises BevelError unless that fails on a node.
+
+        Test pods are turned off, because they would find the missing image before a node is stopped.
+        """
+        platform = self.network.platform.model_copy(update={"version": self.broken_version})
+        probe = self.network.probe.model_copy(update={"pods": False})
+        upgraded = self.network.model_copy(update={"platform": platform, "probe": probe})
+        finished = await self._deploy(upgraded, self.options)
+        if not finished.can_roll_back:
+            raise BevelError(Code.SANDBOX, finished.error or "The simulated upgrade did not fail.")
+
+    async def roll_back(self) -> int:
+        """Undo the last change, and return the number of the revision that runs again. Raises BevelError."""
+        rollback = await api.prepare_rollback(self.network, None, replace(self.options, kubeconfig=self.kubeconfig))
+        number = rollback.revision.number
+        _require_success(await self._deploy(rollback.network, replace(self.options, restores=number)))
+        return number
+
+    async def repair(self) -> None:
+        """Undo the manual changes. Raises BevelError."""
+        deployed = await read_deployed(self.network, kubeconfig=self.kubeconfig) or self.network
+        _require_success(await self._deploy(deployed, replace(self.options, repair=True)))
+
+    async def _deploy(self, network: Network, options: RunOptions) -> RunFinished:
+        run = api.deploy(network, replace(options, kubeconfig=self.kubeconfig))
+        (finished,) = [event async for event in run if isinstance(event, RunFinished)]
+        return finished
+
+
+def _require_success(finished: RunFinished) -> None:
+    if finished.exit_code != ExitCode.OK:
+        raise BevelError(Code.SANDBOX, finished.error or "The deployment failed.")

@@ -8,12 +8,12 @@ from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 
 from bevel_tui import api
-from bevel_tui.api.inventory import read_deployed
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.demo.demo_network import DemoNetwork
 from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.choose_renderer import results
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.rules.failed_changes import CHANGE_FAILED
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.practice import choose_outage
@@ -46,6 +46,7 @@ async def print_demo(demo: DemoNetwork) -> int:
         await _print_when_healthy(printer, snapshots)
         await _show_partition(printer, snapshots, demo)
         await _show_repair(printer, snapshots, demo)
+        await _show_rollback(printer, snapshots, demo)
     print_next_steps(printer)
     return ExitCode.OK
 
@@ -95,12 +96,19 @@ async def _show_repair(printer: TextStream, snapshots: AsyncIterator[Snapshot], 
     await _print_client(printer, demo, is_failing=True)
     await _print_cause(printer, snapshots, "WL-ZERO", count)
     _print_heading(printer, "5. Run that repair, which the dashboard offers too")
-    deployed = await read_deployed(demo.network, kubeconfig=demo.kubeconfig) or demo.network
-    options = replace(demo.options, kubeconfig=demo.kubeconfig, repair=True)
-    async for event in api.deploy(deployed, options):
-        if event.type == "run-finished" and event.exit_code != ExitCode.OK:
-            raise BevelError(Code.SANDBOX, event.error or "The repair failed.")
+    await demo.repair()
     printer.line("The manual changes were undone.")
+    await _print_when_healthy(printer, snapshots)
+    await _print_client(printer, demo)
+
+
+async def _show_rollback(printer: TextStream, snapshots: AsyncIterator[Snapshot], demo: DemoNetwork) -> None:
+    _print_heading(printer, "6. Upgrade to a mistyped version, without the usual test of its image")
+    await demo.upgrade()
+    await _print_cause(printer, snapshots, CHANGE_FAILED)
+    await _print_client(printer, demo)
+    _print_heading(printer, "7. Run that rollback, which the dashboard offers too")
+    printer.line(f"The network is back at revision {await demo.roll_back()}.")
     await _print_when_healthy(printer, snapshots)
     await _print_client(printer, demo)
 

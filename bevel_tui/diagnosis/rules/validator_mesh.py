@@ -63,13 +63,14 @@ def _list_isolated(validators: Sequence[NodeState], nodes: Sequence[NodeState]) 
 
 
 def _list_dependent(validators: Sequence[NodeState], nodes: Sequence[NodeState]) -> list[NodeState]:
-    """Return the validators that may depend on the hub.
+    """Return the validators that may depend on the hub, beginning with the one that has the fewest peers.
 
     A missing connection has two ends. If no validator in a third cluster lacks a peer, the counts are from different moments.
     """
     hub = validators[0].cluster
     lacking = {one.cluster for one in validators if (_count_peers(one) or 0) < len(nodes) - 1}
-    return [one for one in validators if _may_depend_on(hub, one, nodes) and lacking - {hub, one.cluster}]
+    dependent = [one for one in validators if _may_depend_on(hub, one, nodes) and lacking - {hub, one.cluster}]
+    return sorted(dependent, key=lambda one: _count_peers(one) or 0)
 
 
 def _report_isolated(network: NetworkFacts, validators: Sequence[NodeState]) -> FindingDraft:
