@@ -21,6 +21,7 @@ from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.actions import Action
     from bevel_tui.records.checks import CheckResult
@@ -114,12 +115,14 @@ def build_screen(
     from bevel_tui.cli.common.network_screens import create_setup
     from bevel_tui.cli.connect import describe_outdated_nodes, write_files
     from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_plan
+    from bevel_tui.text.display.text_width import wrap
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+    from bevel_tui.ui.dashboard.preview_dialog import draw_changes
     from bevel_tui.ui.dashboard.snapshot_source import RepairPreview, SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
-    from bevel_tui.views.review.change_list import list_preview_lines
+    from bevel_tui.views.review.change_list import is_blocked
 
     if setup is None:
         setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)
@@ -135,21 +138,19 @@ def build_screen(
     async def preview(action: Action) -> RepairPreview:
         name = str(action.network)
         network = source.network(name)
-        shown: ShownEffects | None = None
+        result: Preview | None = None
+        failure = "None of the reachable clusters stores the preset, so there is nothing to deploy."
         try:
             deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
-            if deployed is None:
-                lines = ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
-            else:
+            if deployed is not None:
                 result = await api.preview(deployed, make_options(journal=False, repair=action.kind == "repair"))
-                lines = list_preview_lines(name, result)
-                shown = result.shown
         except BevelError as error:
-            lines = [f"Cannot preview the changes: {error.message}"]
+            failure = f"Cannot preview the changes: {error.message}"
         # Another fault would fail the run's checks, and the run would then block that fault's repair.
         skips_checks = source.leaves_other_causes(action)
-        start = partial(retry, action, shown=shown, check=not skips_checks)
-        return RepairPreview(lines, skips_checks, start)
+        start = partial(retry, action, shown=result.shown if result else None, check=not skips_checks)
+        draw = partial(draw_changes, name, result) if result else lambda canvas: wrap(canvas, failure, hang=0)
+        return RepairPreview(draw, skips_checks, start, is_blocked=result is not None and is_blocked(result))
 
     def watch(network: Network) -> DashboardScreen:
         # Suggested commands must not select the network of the command line, which may be another one.
@@ -194,5 +195,6 @@ def build_screen(
         clock=time.time,
     )
     source.preview = preview
+    source.read_revisions = partial(api.read_history, kubeconfig=kubeconfig)
     dashboard = DashboardScreen(source, retry=retry, tools=tools)
     return dashboard

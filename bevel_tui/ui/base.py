@@ -178,7 +178,10 @@ class BaseScreen(SingleLayoutScreen):
     def action_help(self) -> None:
         from bevel_tui.ui.help_screen import HelpScreen, group_keys
 
-        self.app.push_screen(HelpScreen(self.heading, get_help_text(self.focused), group_keys(self)))
+        has_board = bool(self.query("BoardView"))
+        self.app.push_screen(
+            HelpScreen(self.heading, get_help_text(self.focused), group_keys(self), has_board=has_board)
+        )
 
     def action_jump(self) -> None:
         """Enter jump mode, which labels every focusable widget with a letter."""

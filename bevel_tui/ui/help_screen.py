@@ -21,11 +21,13 @@ from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, measure, wrap
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.dialog import link_keys
+from bevel_tui.views.board.layout import draw_legend
 
 #: The dialog's width with one and with two columns, and the cells used by its border, padding and scrollbar
 _NARROW = 76
 _WIDE = 128
 _FRAME = 8
+_KEYS = (("n", "Show keymap names"), ("escape", "Close"))
 
 #: The groups in display order, each with its binding IDs or ID prefixes. The empty title is the screen's own group.
 _GROUPS: dict[str, str] = {
@@ -43,12 +45,6 @@ _GROUPS: dict[str, str] = {
     "Everywhere": "back filter go help jump palette leave quit",
 }
 _TITLES = {name: title for title, names in _GROUPS.items() for name in names.split()}
-_LEGEND: list[Line] = [
-    (("  ✓ ", "green"), ("ok   ", ""), ("! ", "yellow"), ("warning   ", ""), ("✗ ", "bold red"), ("failed", "")),
-    (("  nodes: ", ""), ("○ ", "dim"), ("planned  ", ""), ("◐ ", "cyan"), ("starting  ", ""), ("● ", "green"), ("ready", "")),
-    (("  ◌ ", "dim"), ("affected by a fault elsewhere", "")),
-    (("  ┄┄ ", "dim"), ("untested link", "")),
-]  # fmt: skip
 
 
 class KeyRow(NamedTuple):
@@ -89,8 +85,22 @@ def _arrange_in_columns(blocks: list[list[Line]], canvas: Canvas) -> list[Line]:
     return [(*one, (" " * (canvas.width + 4 - measure(one)) if other else "", ""), *other) for one, other in pairs]
 
 
+def _draw_legend(canvas: Canvas) -> list[Line]:
+    """Draw the legend, in two columns if there is room, so that a small terminal also shows the first keys."""
+    lines = draw_legend(canvas)
+    half = len(lines) // 2
+    width = max(map(measure, lines[:half]))
+    if width + max(map(measure, lines[half:])) > canvas.width:
+        return lines
+    pairs = zip_longest(lines[:half], lines[half:], fillvalue=())
+    return [(*left, (" " * (width - measure(left)), ""), *right) for left, right in pairs]
+
+
 class HelpScreen(ModalScreen[None]):
-    """The help dialog. `groups` is the result of `group_keys`, and `text` is the focused widget's help."""
+    """The help dialog. `groups` is the result of `group_keys`, and `text` is the focused widget's help.
+
+    A screen that `has_board` also gets the legend of its marks. Elsewhere, a symbol has its label beside it.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,f1,question_mark,q", "dismiss", "Close", id="help.close"),
@@ -99,8 +109,9 @@ class HelpScreen(ModalScreen[None]):
         Binding("down,j", "scroll(1)", show=False, id="help.down"),
     ]
 
-    def __init__(self, title: str, text: str, groups: dict[str, list[KeyRow]]) -> None:
+    def __init__(self, title: str, text: str, groups: dict[str, list[KeyRow]], *, has_board: bool = False) -> None:
         super().__init__()
+        self._has_board = has_board
         self._heading = title
         self._text = text
         self._groups = groups
@@ -109,7 +120,7 @@ class HelpScreen(ModalScreen[None]):
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="help", classes="dialog") as box:
             box.border_title = f"Help: {self._heading}" if self._heading else "Help"
-            box.border_subtitle = link_keys(("n", "Show keymap names"), ("escape", "Close"))
+            box.border_subtitle = link_keys(*_KEYS)
             is_about_field = "Wizard" in self._groups  # in the wizard, the field's help matters most
             text = [Static(Content(self._text), classes="prose")] if self._text else []
             keys = Static(id="help-keys", classes="prose")
@@ -118,13 +129,20 @@ class HelpScreen(ModalScreen[None]):
     def on_resize(self) -> None:
         room = self.app.size.width * 96 // 100
         self.query_one("#help").styles.width = width = min(room, _WIDE if room >= 110 else _NARROW)
+        self.query_one("#help").styles.max_height = self.app.size.height - 2
         self.query_one("#help-keys", Static).update(self._draw_keys(width - _FRAME))
+        self.call_after_refresh(self._show_scroll_hint)
+
+    def _show_scroll_hint(self) -> None:
+        box = self.query_one("#help")
+        box.border_subtitle = link_keys(("pagedown", "More"), *_KEYS) if box.max_scroll_y else link_keys(*_KEYS)
 
     def _draw_keys(self, width: int) -> Content:
         has_two_columns = width > _NARROW
         canvas = Canvas(width // 2 - 2 if has_two_columns else width)
         blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
-        blocks.append([(("Legend", "bold"),), *_LEGEND, ()])
+        if self._has_board:
+            blocks.insert(0, [(("Marks on the board", "bold"),), *_draw_legend(canvas), ()])
         return join_lines(_arrange_in_columns(blocks, canvas) if has_two_columns else [*chain(*blocks)][:-1])
 
     def _draw_group(self, title: str, rows: list[KeyRow], canvas: Canvas) -> list[Line]:

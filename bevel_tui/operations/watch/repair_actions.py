@@ -160,7 +160,8 @@ def offer_repair(snapshot: Snapshot, cluster: str, network: str, kubeconfig: str
     return Action(
         kind="repair",
         title=f"Repair network {network}?",
-        effect="bevel-tui restores what was deployed, and applies no edit." + _describe_reissues(snapshot, network),
+        effect="This restores what was deployed. It applies no edits of the preset."
+        + _describe_reissues(snapshot, network),
         command="",
         cluster=cluster,
         context=access.context,

@@ -12,9 +12,11 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.findings import Finding
 from bevel_tui.text.display import text_width
-from bevel_tui.text.display.state_labels import clean
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.activity import add_quit_guard, start_activity
+from bevel_tui.ui.dashboard.preview_dialog import confirm_preview, draw_command
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, RepairPreview, SnapshotSource
 from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.widgets.dialog import (
@@ -33,7 +35,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.session import Session
 
 
-#: Commands in remedies that `NetworkActions` implements as methods of the same name
+#: Commands in remedies that `NetworkScreen.action_manage` starts by the same name
 _MANAGED_VERBS = frozenset({"renew", "restore", "close", "rollback"})
 #: The width of a dialog's text, leaving room for a scroll bar
 _TEXT_WIDTH = 68
@@ -58,7 +60,7 @@ def format_action_label(action: Action, *others: Action) -> str:
 
 
 def find_managed_verb(finding: Finding) -> str:
-    """Return the name of the `NetworkActions` method that resolves a finding, or an empty string if there is none."""
+    """Return the name of the network action that resolves a finding, or an empty string if there is none."""
     if finding.code in list_codes("needs-renewal"):
         return "renew"
     command = finding.advice.command
@@ -162,11 +164,11 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
     elif action.is_deployment and action.network is not None and source.preview is not None:
         start_activity(screen, "Previewing the repair", partial(show_preview, source.preview), restarts=True)
     else:
-        _confirm_action(screen, source, about, action, RepairPreview([]))
+        _confirm_action(screen, source, about, action, None)
 
 
 def _wrap_command(command: str) -> str:
-    lines = text_width.command(text_width.Canvas(_TEXT_WIDTH), command)
+    lines = text_width.command(Canvas(_TEXT_WIDTH), command)
     return "\n".join("".join(text for text, _ in line) for line in lines)
 
 
@@ -178,7 +180,7 @@ def _show_objection(screen: Screen[None], action: Action) -> None:
 
 
 def _confirm_action(
-    screen: Screen[None], source: SnapshotSource, about: Subject, action: Action, preview: RepairPreview
+    screen: Screen[None], source: SnapshotSource, about: Subject, action: Action, preview: RepairPreview | None
 ) -> None:
     def start() -> None:
         if not action.is_deployment:
@@ -187,19 +189,22 @@ def _confirm_action(
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:
             source.follow_repair(source.describe_repair([action], [about]))
-            start_run = preview.start or partial(source.retry, action)
+            start_run = (preview and preview.start) or partial(source.retry, action)
             start_run()
 
-    effects = list(preview.lines)
-    heading = "Equivalent command:"
-    if preview.skips_checks:
-        effects.append(_SKIPPED_CHECKS)
-        heading = "Similar command, which also runs the checks:"
-    text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
+    label = "Repair" if action.kind == "repair" else "Do it"
+    yes = None if preview and preview.is_blocked else make_yes_button(label, start)
+    confirm_preview(screen.app, action.title, partial(_draw_action, action, preview), yes)
+
+
+def _draw_action(action: Action, preview: RepairPreview | None, canvas: Canvas) -> list[Line]:
+    skips_checks = preview is not None and preview.skips_checks
+    lines = [*preview.draw(canvas), ()] if preview else []
+    for sentence in filter(None, (action.effect, _SKIPPED_CHECKS if skips_checks else "")):
+        lines += text_width.wrap(canvas, sentence, hang=0)
     command = shorten_command(action.shell_command)
-    if command:
-        text += f"\n\n{heading}\n{_wrap_command(command)}"
-    show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, make_yes_button("Do it", start))
+    heading = "Similar command, which also runs the checks:" if skips_checks else "Equivalent command:"
+    return [*lines, *draw_command(heading, command, canvas)] if command else lines
 
 
 def offer_ending_run(screen: Screen[None], run: Session) -> None:

@@ -6,11 +6,12 @@ import os
 import subprocess
 from collections.abc import Iterable
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 from typing import ClassVar
 
 from textual.app import SuspendNotSupported
-from textual.binding import Binding, BindingType
+from textual.binding import ActiveBinding, Binding, BindingType
 from textual.widget import Widget
 
 from bevel_tui.diagnosis.catalogue import list_codes
@@ -64,6 +65,8 @@ class SourceScreen(BaseScreen):
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by letter"),
     ]
 
+    _act_label = ""
+
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__()
         self.source = source
@@ -80,6 +83,23 @@ class SourceScreen(BaseScreen):
 
     def on_screen_resume(self) -> None:
         self.redraw()
+
+    def name_act_key(self, label: str) -> None:
+        """Name the action key after the fix that it applies, such as ``Repair``. An empty label restores its own name."""
+        if label != self._act_label:
+            self._act_label = label
+            self.refresh_bindings()
+
+    @property
+    def active_bindings(self) -> dict[str, ActiveBinding]:
+        """The keys for the footer and the help, with the label of `name_act_key`."""
+        bindings = super().active_bindings
+        label = self._act_label
+        for key, active in bindings.items():
+            if label and active.binding.action == "act":
+                named = replace(active.binding, description=label, tooltip=f"{label}, after a preview")
+                bindings[key] = active._replace(binding=named)
+        return bindings
 
     def _show_hint(self, focused: Widget | None) -> None:
         """Leave the hint line empty. The footer already lists the keys, and `?` shows the widget's help."""

@@ -34,7 +34,8 @@ class BoardCursor:
         self._chosen: tuple[tuple[str, ...], CellAddress | None] | None = None
         self._situations = source.situations
         self._has_started = False
-        self._known_faults: set[tuple[str, str]] = set()
+        #: The network and code of each fault that has moved the cursor, and whether its repair was enough then
+        self._known_faults: set[tuple[str, str, bool]] = set()
         self._busy_until = 0.0
 
     def update(self, snapshot: Snapshot) -> None:
@@ -105,8 +106,13 @@ class BoardCursor:
         if self._chosen is not None and self._chosen[1] != self._view.selected:
             self._chosen = None
         chosen = (topic for topic in self.topics if self._chosen and topic.key == self._chosen[0])
-        candidates = self.siblings or [topic for topic in self.causes if topic.network == self.network]
+        candidates = self.siblings or self.listed_causes
         return next(chosen, min(candidates, key=lambda topic: (not topic.holds_cause, not topic.chain), default=None))
+
+    @property
+    def listed_causes(self) -> list[BoardTopic]:
+        """The causes and warnings of the network whose board is shown."""
+        return [topic for topic in self.causes if topic.network == self.network]
 
     def note_activity(self) -> None:
         """Keep the cursor where it is for a while, because the user is working with it."""
@@ -117,15 +123,18 @@ class BoardCursor:
         self._busy_until = 0.0
 
     def follow_faults(self) -> None:
-        """Move to a new kind of fault, once the user is not busy. One that comes and goes in an incident counts once."""
+        """Move to a new kind of fault, once the user is not busy. One that comes and goes in an incident counts once.
+
+        If one cause's repair is enough to restore the ledger, that cause is selected instead.
+        """
         situations = self._source.situations
         ongoing = {name for name, one in situations.items() if one.has_incident}
         self._known_faults = {fault for fault in self._known_faults if fault[0] in ongoing}
-        faults: dict[tuple[str, str], BoardTopic] = {}
+        faults: dict[tuple[str, str, bool], BoardTopic] = {}
         for topic in self.causes:
             if topic.network in ongoing and topic.chain and topic.finding and not topic.chain.is_warning:
-                faults.setdefault((topic.network, topic.finding.code), topic)
+                faults.setdefault((topic.network, topic.finding.code, topic.restores_ledger), topic)
         new = [topic for fault, topic in faults.items() if fault not in self._known_faults]
         if new and self._source.clock() >= self._busy_until:
             self._known_faults.update(faults)
-            self.select(new[0])
+            self.select(next((topic for topic in faults.values() if topic.restores_ledger), new[0]))

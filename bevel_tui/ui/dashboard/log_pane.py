@@ -35,7 +35,7 @@ class FollowedLog(NamedTuple):
     pod: str
     container: str
     run: object
-    #: whether each line is worth wrapping
+    #: whether each line is worth wrapping, even if fewer of them fit then
     explains_fault: bool = False
 
 
@@ -85,6 +85,17 @@ class LogPane(Lines):
             self._entries.append(error.message)
             self._has_new_lines = True
 
+    def _draw_entries(self, canvas: Canvas, room: int, *, is_compact: bool) -> list[Line]:
+        """Draw the latest entries until they exceed `room`."""
+        lines: list[Line] = []
+        for entry in reversed(self._entries):
+            # A stack trace would push the error that it belongs to out of this small pane.
+            if has_message(LogEntry.parse(entry).text):
+                lines[:0] = draw_message(entry, canvas, is_compact=is_compact)
+            if len(lines) > room:
+                break
+        return lines
+
     def _show_new_lines(self) -> None:
         """Draw any new lines. This runs on a timer because a node may log thousands of lines per second."""
         self._ticks_to_wait = max(0, self._ticks_to_wait - 1)
@@ -93,15 +104,10 @@ class LogPane(Lines):
         self._has_new_lines = False
         canvas = Canvas(self.room)
         room = max(1, self.content_region.height - 1)
-        lines: list[Line] = []
-        for entry in reversed(self._entries):
-            # A stack trace would push the error that it belongs to out of this small pane.
-            if has_message(LogEntry.parse(entry).text):
-                lines[:0] = draw_message(
-                    entry, canvas, is_compact=self._followed is None or not self._followed.explains_fault
-                )
-            if len(lines) > room:
-                self._ticks_to_wait = _SCROLL_TICKS
-                break
+        lines = self._draw_entries(canvas, room, is_compact=False)
+        if len(lines) > room and not (self._followed and self._followed.explains_fault):
+            lines = self._draw_entries(canvas, room, is_compact=True)
+        if len(lines) > room:
+            self._ticks_to_wait = _SCROLL_TICKS
         lines = lines or [canvas.fit(("The container has not sent any log lines yet.", "dim"))]
         self.show([draw_rule(f"Logs: {self._followed.title}", canvas), *lines[-room:]] if self._followed else [])

@@ -17,6 +17,7 @@ from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
+from bevel_tui.ui.dashboard.rollback_dialog import offer_rollback
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -37,7 +38,7 @@ PAGE_KEYS = (
     Binding("1", "go_to('causes')", "Causes", id="dashboard.findings", tooltip="Select the next cause or warning"),
     Binding("2", "go_to('checks')", "Reachability", id="dashboard.tab-checks", show=False, tooltip="Reachability: which hostnames respond"),
     Binding("3", "go_to('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Compare the figures of all nodes"),
-    Binding("H,4", "go_to('history')", "History", id="dashboard.timeline", tooltip="History: incidents and manual changes"),
+    Binding("H,4", "go_to('history')", "History", id="dashboard.timeline", tooltip="History: revisions, incidents, changes"),
     Binding("5", "go_to('clusters')", "Clusters", id="dashboard.places", show=False, tooltip="Select the next cluster"),
     Binding(NO_KEY, "go_to('checks')", id="dashboard.matrix", show=False),
 )  # fmt: skip
@@ -48,7 +49,7 @@ NETWORK_KEYS = (
     *VERBS,
     Binding(NO_KEY, "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
     Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for an AI assistant"),
-    Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
+    Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the links between the clusters"),
 )  # fmt: skip
 
 
@@ -61,6 +62,7 @@ class NetworkScreen(SourceScreen):
         self._setup = tools.setup if tools is not None else None
         if self._setup is not None and source.manage is None:  # the first screen outlives the others
             source.manage = self._manage_network_in_namespace
+            source.roll_back = self._roll_back
 
     def get_selected_network_name(self) -> str:
         """Return the name of the selected network, or an empty string if there is no network."""
@@ -109,9 +111,15 @@ class NetworkScreen(SourceScreen):
         """Start an action on the network called `name`, or on the selected network by default."""
         if not self.source.states:
             self.notify("No network has been found yet.")
+        elif verb == "rollback":
+            self._roll_back(name, None)
         elif (actions := self._make_actions(name)) is not None:
             items = self.source.list_open_items(name or self.get_selected_network_name())
             getattr(actions, choose_verb(verb, items))()
+
+    def _roll_back(self, name: str | None, revision: int | None) -> None:
+        if self._setup is not None and (network := self._find_network(name)) is not None:
+            offer_rollback(self.app, self.source, self._setup, network, revision)
 
     def _make_actions(self, name: str | None) -> NetworkActions | None:
         if self._setup is None:

@@ -1,4 +1,4 @@
-"""The dashboard's main screen: the verdict, the board, the pulse, and a description of the selected cell.
+"""The dashboard's main screen: the verdict, the board, the pulse, the causes, and the selected cell's details.
 
 The screen lays out these widgets and routes each key to the topic that `BoardCursor` has selected.
 """
@@ -19,6 +19,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import (
@@ -41,7 +42,7 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.pulse_panel import PulsePanel
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
-from bevel_tui.ui.dashboard.suggested_fix import choose_fix
+from bevel_tui.ui.dashboard.suggested_fix import choose_fix, name_fix
 from bevel_tui.ui.dashboard.topic_panel import TopicPanel
 from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.session import Session, get_host
@@ -53,7 +54,6 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.board.layout import draw_verdict
 from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, LINKS
 from bevel_tui.views.board.unknown_cells import explain_unknown_cells
-from bevel_tui.views.dashboard.cause_lines import draw_cause_label
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes, draw_open_work
 from bevel_tui.views.dashboard.topics import BoardTopic
@@ -67,8 +67,7 @@ from bevel_tui.views.snapshots.overview import OverviewPlace
 _LATE_REPAIR_SECONDS = 10.0
 #: Seconds between redraws of what changes without a snapshot: durations, ages and the nodes' usage
 _CLOCK_PERIOD = 1.0
-#: The most causes without a cell that get a line each
-_MAX_CAUSE_NOTES = 2
+_UNKNOWN = "? Unknown: "
 _PAGES = {"checks": "Reachability", "nodes": "Nodes", "history": "History"}
 
 
@@ -103,7 +102,7 @@ class DashboardScreen(NetworkScreen):
         yield ClickableLines(id="verdicts", can_focus=False)
         yield self._board
         yield PulsePanel(self.source)
-        yield TopicPanel(self.source)
+        yield TopicPanel(self.source, self._select)
         yield ClickableLines(id="notes", can_focus=False)
 
     def on_mount(self) -> None:
@@ -166,11 +165,13 @@ class DashboardScreen(NetworkScreen):
         if not self.is_current or not self.query(TopicPanel) or self.cursor.is_outdated:
             return
         topic = self.cursor.selected
+        self.name_act_key(name_fix(self.source, topic))
         footer_state = (topic and (topic.key, topic.target), bool(self.cursor.causes), self.source.states)
         if self._footer_state != footer_state:
             self._footer_state = footer_state
             self.refresh_bindings()
-        self.query_one(TopicPanel).show_topic(topic, self.cursor.siblings if topic and topic.address else ())
+        siblings = self.cursor.siblings if topic and topic.address else ()
+        self.query_one(TopicPanel).show_topic(topic, siblings, self.cursor.listed_causes)
         self.query_one(PulsePanel).network = self.cursor.network
         self.query_one(PulsePanel).draw()
         canvas = Canvas(self.app.size.width - 2)
@@ -220,7 +221,7 @@ class DashboardScreen(NetworkScreen):
             lines += draw_open_work(source.snapshot, situation, source.now, canvas)
         lines += self._draw_doubts(canvas)
         lines += draw_open_line(source.list_open_items(self.cursor.network), list_verb_keys(self), canvas)
-        return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]
+        return [ClickableLine(line) for line in lines]
 
     def _draw_doubts(self, canvas: Canvas) -> list[Line]:
         """Say in one line why the board has question marks, or else how old its link test is."""
@@ -230,10 +231,12 @@ class DashboardScreen(NetworkScreen):
         own, _ = select_network(self.source.snapshot, self.source.diagnosis, board.network)
         columns = tuple(column for column in board.columns if column.title != LINKS)
         if reasons := explain_unknown_cells(replace(board, columns=columns), own):
-            return [canvas.fit((f"? Unknown: {'; '.join(reasons)}", "dim"))]
+            named = "; ".join(f"{join_names(subjects)} ({reason})" for reason, subjects in reasons.items())
+            has_room = len(_UNKNOWN + named) <= canvas.width
+            return [canvas.fit((_UNKNOWN + (named if has_room else "; ".join(reasons)), "dim"))]
         age = describe_link_age(own, own.networks[0])
         if all(row.cells.get(LINKS, BLANK).state != "unknown" for row in board.rows):
-            text = f"The links were tested {age}." if age else ""
+            text = f"The links were tested {age}." if age and not self.source.has_incident else ""
         elif age:
             text = f"? The test {age} has left some links unproven."
         else:
@@ -242,22 +245,12 @@ class DashboardScreen(NetworkScreen):
         hint = ((f"  {test_key}", "cyan"), (" Test links", "dim")) if test_key else ()
         return [canvas.fit((text, "dim"), *hint)] if text else []
 
-    def _draw_causes_without_cell(self, canvas: Canvas) -> list[ClickableLine]:
-        shown = self.cursor.selected
-        entries = []
-        for topic in self.cursor.causes:
-            if topic.chain and topic.address is None and topic.network == self.cursor.network and topic is not shown:
-                line = canvas.fit(*draw_cause_label(topic.chain, topic.number), topic.chain.links[0].sentence)
-                entries.append(ClickableLine(line, partial(self._select, topic)))
-        if len(entries) <= _MAX_CAUSE_NOTES:
-            return entries
-        more = canvas.fit((f"     and {len(entries) - 1} more, which Causes selects in turn", "dim"))
-        return [entries[0], ClickableLine(more, partial(self.action_go_to, "causes"))]
-
     # ------------------------------------------------------------ moving
 
     def _select(self, topic: BoardTopic) -> None:
         self.cursor.select(topic)
+        if self._board.display:  # a click on a listed cause must not take the arrow keys from the board
+            self._board.focus()
         self._draw_selection()
 
     def _show_network(self, name: str) -> None:

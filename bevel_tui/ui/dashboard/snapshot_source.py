@@ -21,6 +21,7 @@ from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
+from bevel_tui.diagnosis.rules.failed_changes import CHANGE_FAILED
 from bevel_tui.network.changes.open_items import list_open_items
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
@@ -32,8 +33,11 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.open_items import OpenItem
+from bevel_tui.records.revisions import Revision
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.system.tasks import gather_all
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.board.fix_lines import Fix
@@ -79,10 +83,12 @@ Retry = Callable[[Action], None]
 class RepairPreview:
     """What redeploying a network would do. `start` begins exactly that run, even if the network has changed since."""
 
-    lines: Sequence[str]
+    draw: Callable[[Canvas], Sequence[Line]]
     skips_checks: bool = False
     #: None if the action was not previewed
     start: Callable[[], None] | None = None
+    #: whether the run would be refused, so that there is nothing to confirm
+    is_blocked: bool = False
 
 
 @lru_cache(maxsize=1)
@@ -129,6 +135,10 @@ class SnapshotSource:
         self.navigator: Navigator | None = None
         #: Starts a `NetworkActions` action for the network in a given cluster and namespace. Set by the main screen.
         self.manage: Callable[[str, str, str | None], None] | None = None
+        #: Offers the rollback of a network to a revision. Set by the main screen.
+        self.roll_back: Callable[[str, int | None], None] | None = None
+        #: Reads a network's revisions, oldest first, or raises BevelError
+        self.read_revisions: Callable[[Network], Awaitable[list[Revision]]] | None = None
         #: Whether the user's preset file has changes that have not been deployed
         self.has_undeployed_edits = False
         #: Previews an action that deploys
@@ -309,8 +319,8 @@ class SnapshotSource:
         return resumed
 
     def is_being_repaired(self, finding: Finding) -> bool:
-        """Return whether a repair of this finding was applied, and its outcome is still open."""
-        return self._repairing is not None and self._repair is not None and finding.id in self._repair.targets
+        """Return whether a repair whose outcome is still open may explain this finding."""
+        return self._repairing is not None and self._repair is not None and self._repair.may_explain(finding)
 
     def list_history(self) -> list[ChangeEntry]:
         """Return the changes, newest first."""
@@ -324,17 +334,25 @@ class SnapshotSource:
             situation = self.situations.get(first.name)
             roots = situation.explanation.diagnosis.roots if situation else ()
             subjects = [*subjects, *(root for root in roots if is_fix(first, root))]
-        targets = find_targets(self.diagnosis, subjects)
         owner = find_network_name(self.snapshot, first.cluster, first.namespace) if self.snapshot else None
-        unrelated = (one.id for one in self.diagnosis.findings if self.diagnosis.chain(one)[-1].id not in targets)
-        return AppliedRepair(
-            subject=names[0] if len(names) == 1 else f"{len(names)} {ACTION_KINDS[first.kind][0].lower()}s",
-            cluster=first.cluster,
-            namespace=first.namespace,
-            network=first.network or owner or "",
-            targets=targets,
-            unrelated=frozenset(unrelated),
-        )
+        subject = names[0] if len(names) == 1 else f"{len(names)} {ACTION_KINDS[first.kind][0].lower()}s"
+        repair = AppliedRepair(subject, first.cluster, first.namespace, first.network or owner or "")
+        return self._add_targets(repair, subjects)
+
+    def describe_rollback(self, network: str, revision: int) -> AppliedRepair:
+        """Record the problems before a rollback starts. It is meant for the network's failed change, if it has one."""
+        failures = [one for one in self.diagnosis.roots if (one.code, one.facts.network) == (CHANGE_FAILED, network)]
+        networks = self.snapshot.networks if self.snapshot else ()
+        clusters = (cluster for facts in networks if facts.name == network for cluster in facts.clusters)
+        cluster, namespace = (failures[0].cluster, failures[0].namespace) if failures else (next(clusters, ""), None)
+        return self._add_targets(AppliedRepair(network, cluster, namespace, network, restores=revision), failures)
+
+    def _add_targets(self, repair: AppliedRepair, subjects: Sequence[Subject]) -> AppliedRepair:
+        findings = self.diagnosis.findings
+        targets = find_targets(self.diagnosis, subjects)
+        unrelated = frozenset(one.id for one in findings if self.diagnosis.chain(one)[-1].id not in targets)
+        places = frozenset((one.cluster, one.namespace) for one in findings if one.id not in unrelated)
+        return replace(repair, targets=targets, unrelated=unrelated, places=places)
 
     def follow_repair(self, repair: AppliedRepair, error: str = "") -> None:
         """Keep `repair_outcome` up to date for a repair that was just applied, or that failed with `error`."""

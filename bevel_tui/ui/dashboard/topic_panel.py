@@ -1,8 +1,8 @@
-"""The dashboard's lower half, which describes the selected topic. A wide terminal has its log beside it."""
+"""The dashboard's lower half, which lists the causes and describes the selected topic. A wide terminal adds its log."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from textual.app import ComposeResult
@@ -21,7 +21,13 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.views.board.fix_lines import Fix, draw_fix
 from bevel_tui.views.board.model import CLIENTS, CLUSTER, DNS, GATEWAY, LINKS, ORGANIZATION
 from bevel_tui.views.dashboard import place_lines
-from bevel_tui.views.dashboard.cause_lines import draw_cause, draw_differences, draw_effects
+from bevel_tui.views.dashboard.cause_lines import (
+    count_causes,
+    draw_causes,
+    draw_differences,
+    draw_effects,
+    draw_outlook,
+)
 from bevel_tui.views.dashboard.node_rows import find_main_container
 from bevel_tui.views.dashboard.node_table import collect_vitals, list_node_facts
 from bevel_tui.views.dashboard.pulse_chart import draw_pulse
@@ -33,8 +39,11 @@ from bevel_tui.views.snapshots.objects import find_pods
 from bevel_tui.views.snapshots.one_network import select_network
 
 _MIN_WIDTH_FOR_LOG = 120
-#: The rule, and the blank lines around a cause
-_HEADING_LINES = 3
+#: The rule above the causes, and the blank line below them
+_HEADING_LINES = 2
+#: The lines that the causes keep before a procedure does
+_MIN_CAUSE_LINES = 4
+_NEXT_CAUSE = "go_to('causes')"
 _OPEN_STEPS = "Open the cause to see all steps."
 _HELP = (
     "Describes the selected cell. Scroll with the arrow keys, and press Tab to return to the board.\n\n"
@@ -43,7 +52,7 @@ _HELP = (
 
 
 class TopicPanel(Horizontal):
-    """Shows the topic that was last passed to `show_topic`."""
+    """Shows what was last passed to `show_topic`. A click on another cause calls `select`."""
 
     DEFAULT_CSS = """
     TopicPanel { height: 1fr; }
@@ -52,16 +61,19 @@ class TopicPanel(Horizontal):
     TopicPanel #topic-log { display: none; width: 3fr; overflow-y: hidden; }
     """
 
-    def __init__(self, source: SnapshotSource) -> None:
+    def __init__(self, source: SnapshotSource, select: Callable[[BoardTopic], None]) -> None:
         super().__init__()
+        self._select = select
         self._source = source
 
     def compose(self) -> ComposeResult:
         yield with_help(ClickableLines(id="topic"), _HELP)
         yield LogPane(self._source, id="topic-log")
 
-    def show_topic(self, topic: BoardTopic | None, siblings: Sequence[BoardTopic] = ()) -> None:
-        """Describe a topic, or explain why there is none. `siblings` are all topics of its cell."""
+    def show_topic(
+        self, topic: BoardTopic | None, siblings: Sequence[BoardTopic], causes: Sequence[BoardTopic]
+    ) -> None:
+        """List the `causes` and describe a topic, or explain why there is none. `siblings` are all topics of its cell."""
         snapshot = self._source.snapshot
         is_wide = self.app.size.width >= _MIN_WIDTH_FOR_LOG
         log = _find_log(snapshot, topic) if snapshot and topic and is_wide else None
@@ -73,39 +85,65 @@ class TopicPanel(Horizontal):
         if topic is None or snapshot is None:
             box.show_entries([ClickableLine(line) for line in self._explain_absence(canvas)])
             return
-        note = describe_check_ages(self._source) if topic.column in (GATEWAY, DNS, LINKS) else ""
-        if topic.chain is not None and topic.chain.links[0].time:
-            note = f"since {format_moment(topic.chain.links[0].time, self._source.now)}"
-        if len(siblings) > 1:
-            position = f"{siblings.index(topic) + 1} of {len(siblings)}  {get_key(self, 'next_in_cell')} Next"
-            note = canvas.dot.join(filter(None, (note, position)))
-        entries = [ClickableLine(draw_rule(topic.title, canvas, note), partial(self._run_action, "next_in_cell"))]
-        gap = [ClickableLine(())]
-        entries += gap if self.screen.has_class("-tall") else ()
-        if topic.chain is not None:
-            entries += self._draw_cause(topic, topic.chain, canvas) + gap
-        entries += map(ClickableLine, self._draw_place(snapshot, topic, canvas))
+        entries = self._draw_causes(causes, topic, canvas) if causes else []
+        place = self._draw_place(snapshot, topic, canvas)
+        if place or topic.chain is None:
+            entries += [ClickableLine(())] if entries else []
+            notes = self._describe_position(topic, siblings)
+            entries.append(self._draw_heading(topic.title, notes, "next_in_cell", canvas))
+            entries += map(ClickableLine, place)
         box.show_entries(entries, topic.key)
+
+    def _describe_position(self, topic: BoardTopic, siblings: Sequence[BoardTopic]) -> list[str]:
+        notes = [describe_check_ages(self._source)] if topic.column in (GATEWAY, DNS, LINKS) else []
+        if len(siblings) > 1:
+            notes.append(f"{siblings.index(topic) + 1} of {len(siblings)}  {get_key(self, 'next_in_cell')} Next")
+        return notes
+
+    def _draw_heading(self, title: str, notes: Sequence[str], action: str, canvas: Canvas) -> ClickableLine:
+        rule = draw_rule(title, canvas, canvas.dot.join(filter(None, notes)))
+        return ClickableLine(rule, partial(self._run_action, action))
 
     def _run_action(self, action: str) -> None:
         self.call_next(self.app.run_action, action, self.screen)
 
-    def _draw_cause(self, topic: BoardTopic, chain: CausalChain, canvas: Canvas) -> list[ClickableLine]:
+    def _draw_causes(self, causes: Sequence[BoardTopic], topic: BoardTopic, canvas: Canvas) -> list[ClickableLine]:
+        """Draw the list, followed by the fix for the selected topic's cause if it has one."""
         source = self._source
-        fix, action, label = suggest_key(self, source, chain.roots, choose_fix(source, topic, chain))
-        cause = draw_cause(chain, topic.number, source.situations.get(topic.network), canvas)
+        chain = next(
+            (one.chain for one in causes if one.chain and topic.chain and one.chain.key == topic.chain.key), None
+        )
+        notes = [f"since {format_moment(chain.links[0].time, source.now)}"] if chain and chain.links[0].time else []
+        if (len(causes) > 1 or chain is None) and (key := get_key(self, _NEXT_CAUSE)):
+            notes.append(f"press {key} for the next" if chain else f"press {key} to select")
+        entries = [self._draw_heading(count_causes(causes), notes, _NEXT_CAUSE, canvas)]
+        if chain is None:
+            listed = draw_causes(causes, None, Canvas(canvas.width, max(1, self.size.height // 4)))
+            return entries + [ClickableLine(line, partial(self._select, cause)) for cause, line in listed]
+        outlook = draw_outlook(chain, source.situations.get(topic.network), canvas)
+        room = self.size.height - _HEADING_LINES - len(outlook)
+        shortest = draw_causes(causes, chain, Canvas(canvas.width, _MIN_CAUSE_LINES))
+        fix = self._draw_fix(topic, chain, Canvas(canvas.width, room - len(shortest)))
+        open_cause = partial(self._run_action, "open")
+        for cause, line in draw_causes(causes, chain, Canvas(canvas.width, max(_MIN_CAUSE_LINES, room - len(fix)))):
+            entries.append(ClickableLine(line, open_cause if cause.chain is chain else partial(self._select, cause)))
+        has_room_for_gap = len(entries) + len(outlook) + len(fix) < self.size.height
+        entries += [ClickableLine(())] if has_room_for_gap else []
+        entries += (ClickableLine(line, open_cause) for line in outlook)
+        # These come last, so that they never push the fix off a small screen. Only a known cause has its own screen.
+        rest = draw_differences(chain.fix, canvas) if chain.cause else draw_effects(chain, source.now, canvas)
+        return [*entries, *fix, *map(ClickableLine, rest)]
+
+    def _draw_fix(self, topic: BoardTopic, chain: CausalChain, canvas: Canvas) -> list[ClickableLine]:
+        fix, action, label = suggest_key(self, self._source, topic, choose_fix(self._source, topic, chain))
         keys = [(get_key(self, action), label)] if action else []
         remedy = draw_fix(Fix((), fix.remedy, fix.command, fix.effect), canvas, keys=keys, must_fit=True)
         summary, *steps = fix.remedy.splitlines() or [""]
         # Half of a procedure could do harm, so one that does not fit is left to the finding's screen.
-        if steps and topic.finding and len(cause) + len(remedy) + _HEADING_LINES > self.size.height:
+        if steps and topic.finding and len(remedy) > canvas.height:
             remedy = draw_fix(Fix((), f"{summary}\n{_OPEN_STEPS}"), canvas, keys=keys, must_fit=True)
             action = action or "open"
-        entries = [ClickableLine(line, partial(self._run_action, "open")) for line in (*cause, ())]
-        entries += (ClickableLine(line, partial(self._run_action, action or "copy")) for line in remedy)
-        # These come last, so that they never push the fix off a small screen. Only a known cause has its own screen.
-        rest = draw_differences(chain.fix, canvas) if chain.cause else draw_effects(chain, source.now, canvas)
-        return entries + [ClickableLine(line) for line in rest]
+        return [ClickableLine(line, partial(self._run_action, action or "copy")) for line in remedy]
 
     def _draw_place(self, snapshot: Snapshot, topic: BoardTopic, canvas: Canvas) -> list[Line]:
         source = self._source

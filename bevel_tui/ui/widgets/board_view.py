@@ -20,11 +20,7 @@ from bevel_tui.views.board.model import ORGANIZATION, Board, CellAddress
 class BoardView(Lines):
     """Shows a `Board`, and scrolls if it needs more than the given number of lines."""
 
-    help_text = (
-        "Select a cell with the arrow keys or the mouse, and press Enter to open it.\n\n"
-        "● works, ◐ in progress, · not begun, ✗ 1 cause 1 is here, ○ suffers from a cause elsewhere, "
-        "! works, but see its number, ? unknown."
-    )
+    help_text = "Select a cell with the arrow keys or the mouse, and press Enter to open it."
     DEFAULT_CSS = "BoardView { height: 1; padding: 0 0 0 1; background: $background; }"
     #: The IDs are those of the map that the board has replaced, so that users' keymaps still apply.
     BINDINGS: ClassVar[list[BindingType]] = [

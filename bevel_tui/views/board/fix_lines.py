@@ -43,7 +43,7 @@ def draw_fix(
     A terminal folds a long command itself. A live view would cut it off, so set `must_fit` to break it with backslashes.
     """
     margin = (" " * len(label), "bold")
-    lines = [canvas.fit(margin, (f" {key} ", "reverse cyan"), (f" {title}", "bold")) for key, title in keys]
+    lines = [canvas.fit(margin, *draw_key(key, title)) for key, title in keys]
     for paragraph in filter(None, fix.advice.splitlines()):
         lines += wrap_for_terminal(canvas.width, margin, paragraph.strip(), hang=len(label))
     if fix.effect in EFFECTS:  # above the command, so that a small screen never shows the command without it
@@ -53,6 +53,11 @@ def draw_fix(
     if must_fit:
         lines = [part for line in lines for part in _break_command(line, canvas, len(label))]
     return [((label, "bold"), *lines[0][1:]), *lines[1:]] if lines else []
+
+
+def draw_key(key: str, title: str) -> Line:
+    """Draw a key as a button, with what it does."""
+    return (f" {key} ", "reverse cyan"), (f" {title}", "bold")
 
 
 def _break_command(line: Line, canvas: Canvas, indent: int) -> list[Line]:

@@ -33,6 +33,17 @@ _SIGNS: Mapping[MarkState, tuple[str, str, str]] = {
     "unknown": ("?", "?", "yellow"),
     "stopped": ("■", "#", "dim"),
 }
+_MEANINGS: Mapping[MarkState, str] = {
+    "ok": "works",
+    "cause": "cause 1 is here",
+    "affected": "suffers from a cause elsewhere",
+    "warning": "works, but see warning 2",
+    "unknown": "unknown, or not tested",
+    "running": "in progress",
+    "planned": "not begun",
+    "stopped": "stopped on purpose",
+}
+_LEGEND_NUMBERS: Mapping[MarkState, int] = {"cause": 1, "warning": 2}
 #: the most nodes that a cell shows one by one, and the most rows that `folds` leaves alone
 _MAX_SIGNS = 5
 _MAX_ROWS = 12
@@ -81,6 +92,15 @@ def draw_mark(state: MarkState, *, unicode: bool = True) -> Span:
     """Return the styled symbol of a mark."""
     sign, ascii_sign, kind = _SIGNS[state]
     return sign if unicode else ascii_sign, kind
+
+
+def draw_legend(canvas: Canvas) -> list[Line]:
+    """Draw a line for each mark, with its meaning."""
+    lines = []
+    for state, meaning in _MEANINGS.items():
+        mark = tuple(_draw_marks([Mark(state, cause=_LEGEND_NUMBERS.get(state, 0))], canvas))
+        lines.append(canvas.fit(" " * _MARGIN, *mark, " " * (3 + _GAP - measure(mark)), meaning))
+    return lines
 
 
 def draw_verdict(verdict: BoardVerdict, canvas: Canvas) -> list[Line]:

@@ -45,7 +45,8 @@ def list_run_causes(view: RunView) -> list[RunCause]:
     of_checks = list_failed_checks(view)
     failed = [check for check in view.checks if check.status == "failed" and check.id != "ledger-works"]
     failed += (attempt.result for attempt in view.list_failing_links())
-    explained = [(_find_problem(check, of_checks), check) for check in failed]
+    faults = group_by_fault([check for check in failed if is_blocked_link(check)])
+    explained = [(_find_problem(check, faults, of_checks), check) for check in failed]
     for problem in of_checks[:_MAX_CHECK_CAUSES]:
         placed.append((problem, _locate_checks(view, [check for own, check in explained if own is problem])))
     numbers = iter(range(1, len(placed) + 1))
@@ -83,11 +84,14 @@ def _locate_problem(view: RunView, step: StepView, problem: Problem) -> Iterator
         yield _find_release_step(view, finding) or (finding.cluster or step.cluster, column)
 
 
-def _find_problem(check: CheckResult, problems: Sequence[Problem]) -> Problem | None:
+def _find_problem(
+    check: CheckResult, faults: Sequence[Sequence[CheckResult]], problems: Sequence[Problem]
+) -> Problem | None:
+    """Return the problem that stands for a check. That of a blocked link has the trace of one link of its fault."""
     if is_blocked_link(check):
-        links = [problem for problem in problems if problem.code == LINK_FINDING]
-        rules = set((check.remedy or "").splitlines())
-        return max(links, key=lambda problem: len(rules.intersection(problem.remedy.splitlines())), default=None)
+        traces = [link.trace for links in faults if check in links for link in links]
+        of_links = [problem for problem in problems if problem.code == LINK_FINDING]
+        return min(of_links, key=lambda problem: problem.trace not in traces, default=None)
     candidates = [problem for problem in problems if problem.code == (check.code or "")]
     if len(candidates) > 1:
         cause = from_check(check).cause

@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.configuration.descriptions import list_configuration_ro
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import parse_time
+from bevel_tui.records.revisions import Revision
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.time_formats import format_moment, format_period
 from bevel_tui.views.situation.chains import describe_manual_change
@@ -38,6 +39,7 @@ class ChangeEntry(NamedTuple):
     state: str
     text: str
     time: float = 0.0
+    revision: Revision | None = None
 
 
 class _RecentKeys:

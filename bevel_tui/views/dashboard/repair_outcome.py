@@ -32,7 +32,7 @@ class AppliedRepair:
     """A repair that the user confirmed.
 
     `targets` holds the IDs of the findings that it should fix, and `unrelated` those of the other findings at that
-    time. `error` says why it could not be applied.
+    time. `places` has the cluster and namespace of each target. `error` says why it could not be applied.
     """
 
     subject: str
@@ -43,6 +43,24 @@ class AppliedRepair:
     targets: frozenset[str] = frozenset()
     unrelated: frozenset[str] = frozenset()
     error: str = ""
+    places: frozenset[tuple[str, str | None]] = frozenset()
+    #: the revision that a rollback restores
+    restores: int | None = None
+
+    @property
+    def name(self) -> str:
+        """What sentences call it after "the"."""
+        return f"repair of {self.subject}" if self.restores is None else f"rollback to revision {self.restores}"
+
+    def may_explain(self, finding: Finding) -> bool:
+        """Return whether a finding is a target, or may only be a stage of a target's recovery.
+
+        A Service whose selector was restored has no endpoints for a while, for example. New drift is always a new fault.
+        """
+        command = finding.advice.command
+        is_nearby = finding.kind == "Ledger" or (finding.cluster, finding.namespace) in self.places
+        is_stage = is_nearby and finding.id not in self.unrelated and not (command and command.is_repair)
+        return finding.id in self.targets or is_stage
 
 
 class RepairOutcome(NamedTuple):
@@ -80,7 +98,7 @@ def evaluate_repair(
     """
     if repair.error:
         return _describe_failure(repair, repair.error)
-    unknown = RepairOutcome("waiting", f"Checking whether the repair of {repair.subject} worked.")
+    unknown = RepairOutcome("waiting", f"Checking whether the {repair.name} worked.")
     elapsed = snapshot.taken - repair.applied_at
     cluster = snapshot.cluster(repair.cluster)
     if elapsed < SETTLE_SECONDS or cluster is None or cluster.access.state != "ok":
@@ -93,10 +111,10 @@ def evaluate_repair(
     if any(pod.is_being_deleted or age(cluster, pod.created_at) < elapsed + STARTING for pod in unready_pods):
         return unknown
     if state is None or state.name == "running":
-        return RepairOutcome("ok", f"The repair of {repair.subject} worked.")
+        return RepairOutcome("ok", f"The {repair.name} worked.")
     has_other_problems = any(root.code not in list_codes("no-fault") for root in diagnosis.roots) and not is_recovering
     if repair.targets and has_other_problems and state.name in ("degraded", "down", "unfinished"):
-        return RepairOutcome("ok", f"The repair of {repair.subject} worked, but other problems remain.")
+        return RepairOutcome("ok", f"The {repair.name} worked, but other problems remain.")
     return unknown
 
 
@@ -107,7 +125,7 @@ def draw_outcome(outcome: RepairOutcome, canvas: Canvas) -> Line:
 
 
 def _describe_failure(repair: AppliedRepair, reason: str) -> RepairOutcome:
-    return RepairOutcome("failed", f"The repair of {repair.subject} did not work. {reason}")
+    return RepairOutcome("failed", f"The {repair.name} did not work. {reason}")
 
 
 def _find_remaining_problem(repair: AppliedRepair, diagnosis: Diagnosis) -> Finding | None:

@@ -58,6 +58,11 @@ class BoardTopic(NamedTuple):
         return self.chain.roots[0] if self.chain and self.chain.roots else None
 
     @property
+    def restores_ledger(self) -> bool:
+        """Whether the ledger is down, and repairing this cause alone restores its quorums."""
+        return self.chain is not None and self.chain.cause is not None and self.chain.cause.is_enough == "yes"
+
+    @property
     def subject(self) -> ScreenSubject | None:
         """The object whose log, events and YAML belong to the topic."""
         subject = self.chain.links[0].subject if self.chain else None

@@ -16,7 +16,7 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.board.running_network import build_board
-from bevel_tui.views.dashboard.cause_lines import draw_cause
+from bevel_tui.views.dashboard.cause_lines import draw_causes
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import (
     BESU,
@@ -77,7 +77,7 @@ async def test_the_screen_has_the_cells_that_status_prints_and_describes_each(pa
         assert all(column.footer in text for column in board.columns)
         assert {topic.chain.key for topic in screen.cursor.causes} == {chain.key for chain in situation.chains}
         for topic in screen.cursor.causes:
-            assert len(draw_cause(topic.chain, topic.number, situation, Canvas(78))) <= 5  # two are for the risk
+            assert len(draw_causes(screen.cursor.causes, topic.chain, Canvas(78, 5))) <= 5
             assert topic.address is None or re.search(rf"\b{topic.number}\b", shown[topic.address])
         for topic in screen.cursor.topics:
             screen._select(topic)

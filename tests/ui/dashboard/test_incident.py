@@ -4,6 +4,7 @@ import asyncio
 import re
 from dataclasses import replace
 from datetime import UTC, datetime
+from itertools import takewhile
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +16,7 @@ from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.views.snapshots.objects import ScreenSubject
@@ -84,7 +86,7 @@ async def test_a_small_terminal_has_a_row_for_each_organization_and_each_cause()
         )
         assert "✗ 1 bank/peer0 was scaled to 0." in shown
         await pilot.press("up")
-        await wait_for_text(pilot, "✗ 2  In west: Service peer0 does not select any pods (app=typo).")
+        await wait_for_text(pilot, "> ✗ 2  carrier/peer0: Service peer0 does not select any pods (app=typo).")
         assert "bevel-tui dashboard" not in read_screen(pilot.app)
         await pilot.press("2")
         await wait_for_text(pilot, "bank/peer0 in north was scaled to 0.")
@@ -118,7 +120,7 @@ async def test_every_cause_without_a_cell_can_be_selected(monkeypatch):
     ]
     monkeypatch.setattr(api, "diagnose", lambda *_, **__: Diagnosis(findings=tuple(findings)))
     async with open_dashboard(FakeWatch(healthy()), (80, 24)) as (pilot, _):
-        await wait_for_text(pilot, "and 7 more")
+        await wait_for_text(pilot, "8 warnings", "and 6 more")
         await click_text(pilot, "Fault 0.")
         for finding in findings:
             assert (get_topic(pilot).address, get_topic(pilot).finding.cause) == (None, finding.cause)
@@ -172,7 +174,10 @@ async def test_the_cursor_walks_through_independent_causes_and_opens_their_effec
 async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
     async with open_dashboard(FakeWatch(scaled_to_zero("validator-1")), (80, 24), readonly=readonly) as (pilot, _):
         story = read_tab_text(pilot.app.screen, "topic")
-        assert ("kubectl" in story or "helm" in story, "Undo manual changes" in story) == (readonly, not readonly)
+        assert ("deploy besu-two-clusters --repair" in story, "Undo manual changes" in story) == (
+            readonly,
+            not readonly,
+        )
 
 
 @pytest.mark.repeated
@@ -182,6 +187,10 @@ async def test_a_wide_page_follows_the_log_of_the_failing_container():
     async with open_dashboard(fake_watch, (140, 40)) as (pilot, _):
         await wait_for_text(pilot, "opening the index")
         assert fake_watch.followed[-1] == ("fabric-peernode-peer0-0", "peer0")
+
+
+def is_rule(line):
+    return strip_styles(line).startswith("── ")
 
 
 @pytest.mark.repeated
@@ -198,7 +207,8 @@ async def test_the_cause_and_fix_of_every_real_fault_fit_a_small_terminal():
             pilot.app.screen._select(pilot.app.screen.cursor.causes[0])
             await settle(pilot)
             box = pilot.app.screen.query_one("#topic")
-            if max(number for number, entry in enumerate(box._entries) if entry.on_click) >= box.size.height:
+            causes = [box._entries[0], *takewhile(lambda entry: not is_rule(entry.line), box._entries[1:])]
+            if max(number for number, entry in enumerate(causes) if entry.on_click) >= box.size.height:
                 hidden.append(f"{path.name}\n{read_screen(pilot.app)}")
     assert not hidden, "\n".join(hidden)
     assert without_cause == ["fabric-harmless-changes.json.gz"]

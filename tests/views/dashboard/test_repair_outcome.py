@@ -5,6 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.commands import repair_command
+from bevel_tui.records.findings import Finding
 from bevel_tui.views.dashboard.repair_outcome import (
     RECOVERY_SECONDS,
     SETTLE_SECONDS,
@@ -65,6 +67,26 @@ def test_repairing_an_object_is_no_success_while_nothing_has_improved(name, expe
         name, "east", "supplychain-bes", network, snapshot.taken - RECOVERY_SECONDS, targets, unrelated
     )
     assert evaluate_repair(repair, snapshot, diagnosis, state).state == expected
+
+
+@pytest.mark.parametrize(
+    ("cluster", "name", "command", "expected"),
+    [
+        ("east", "new", None, True),
+        ("west", "new", None, False),
+        ("east", "earlier", None, False),
+        ("east", "new", repair_command("trade"), False),
+    ],
+    ids=["at the repaired node", "elsewhere", "from before the repair", "new drift"],
+)
+def test_a_repair_only_explains_new_symptoms_at_its_own_places(cluster, name, command, expected):
+    def report(cluster, name):
+        place = {"cluster": cluster, "namespace": "a-net", "kind": "Service", "name": name}
+        return Finding(code="SVC-NO-ENDPOINTS", cause="", remedy="", **place)
+
+    unrelated = frozenset({report("east", "earlier").id})
+    repair = AppliedRepair("trade", "east", None, "trade", unrelated=unrelated, places=frozenset({("east", "a-net")}))
+    assert repair.may_explain(report(cluster, name).with_advice("Fix it.", command)) is expected
 
 
 def test_a_rejected_repair_fails_at_once():
