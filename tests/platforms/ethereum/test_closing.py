@@ -76,14 +76,18 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
     assert operator.diff() == {}
     unchanged = operator("plan", "--diff", "--exit-code")
     assert (unchanged.returncode, "[exposure-admin-port]" in unchanged.stderr) == (0, True)
-    assert check(operator)[:2] == (5, {"exposure-admin-route", "exposure-admin-port", "exposure-secrets-token"})
+    public = {"exposure-chosen"}  # `access: public` stays throughout, and --fail-on-exposure reports it
+    assert check(operator)[:2] == (
+        5,
+        {"exposure-admin-route", "exposure-admin-port", "exposure-secrets-token", *public},
+    )
 
     closing = operator("close", "--yes", "-o", "jsonl")
     assert closing.returncode == 0, closing.stdout[-3000:] + closing.stderr
     releases = read_release_actions([json.loads(line) for line in closing.stdout.splitlines()])
     assert releases == {"validator-1": "upgrade", "member-carrier-1": "upgrade"}
     code, problems, passed = check(operator)
-    assert (code, problems) == (0, set())
+    assert (code, problems) == (5, public)
     assert passed >= {"exposure-route", "exposure-objects", "ledger-mesh"}
 
     token = "0f" * 32  # it looks like a private key
@@ -91,7 +95,7 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
     operator.document["exposure"] = {"rpc": "token", "rpc_token": {"file": str(tmp_path / "token")}}
     assert token not in json.dumps(operator.deploy())
     code, problems, passed = check(operator, "--transaction")
-    assert (code, problems) == (0, set())
+    assert (code, problems) == (5, public)
     assert passed >= {"tls-handshake", "exposure-route", "ledger-transaction"}
     assert list_proposers(operator) == {"validator-1"}
     folder = tmp_path / "connection"
@@ -110,6 +114,6 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
     operator.document["exposure"] = {"rpc": "none"}
     operator.deploy()
     code, problems, passed = check(operator, "--transaction")
-    assert (code, problems) == (0, set())
+    assert (code, problems) == (5, public)
     assert passed >= {"ledger-transaction", "ledger-mesh"}
     assert list_proposers(operator) == {"validator-1"}
