@@ -1,4 +1,4 @@
-"""The grid of links with the selected link in words below it, and the list of hostnames that Enter opens.
+"""The grid of links with the selected link in words and its hostnames, and the list of hostnames that Enter opens.
 
 The details stay fixed while the hostnames scroll, so the widget tracks its own scroll position and renders only the
 lines that fit.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import zip_longest
 from typing import ClassVar, NamedTuple
 
 from textual import events, on
@@ -15,17 +16,27 @@ from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
 from bevel_tui.text.display.state_labels import Line
-from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.text_width import Canvas, measure
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.hosts import host_table, link_details
 from bevel_tui.views.hosts.host_rows import HostRow, find_domain, is_bad, name_origin
-from bevel_tui.views.hosts.link_grid import ClusterLink, LinkEnds, LinkGrid, RenderedGrid, render_link_grid
+from bevel_tui.views.hosts.link_grid import (
+    ClusterLink,
+    LinkEnds,
+    LinkGrid,
+    RenderedGrid,
+    draw_link_grid,
+    render_link_grid,
+)
 
 #: The minimum height at which the details below the hostnames list every hop on the path to a host
 _MIN_TALL_HEIGHT = 22
 #: The lines that the grid or the list keeps, however long the details are
 _MIN_TABLE_HEIGHT = 2
+#: The width that a link's cause and fix need if the hostnames are beside them
+_MIN_GRID_WIDTH = 42
+_DIVIDER = " │"
 
 
 class _ListedHost(NamedTuple):
@@ -80,6 +91,7 @@ class ReachabilityPanel(Lines):
         #: For mouse clicks: what was drawn where
         self._host_at: dict[int, _ListedHost] = {}
         self._rendered = RenderedGrid([], {}, {})
+        self._grid_width = 0
 
     def show_grid(self, grid: LinkGrid) -> None:
         """Show new results, and keep the selection."""
@@ -154,10 +166,28 @@ class ReachabilityPanel(Lines):
         if self._host is not None:
             self.show(self._draw_list(self._host, canvas))
         elif self.link is not None and not self._is_listing:
-            self.show(self._draw_grid(self.link, canvas))
+            self.show(self._draw_overview(self.link, canvas))
         else:
             self.show([canvas.fit((f" {self._explain_no_rows()}", "dim"))])
         self.refresh()
+
+    def _draw_overview(self, link: ClusterLink, canvas: Canvas) -> list[Line]:
+        """Render the grid, with the hostnames beside it if both fit, and otherwise in the lines that it leaves free."""
+        beside = link_details.preview_hostnames(self.grid, link, canvas)
+        # This machine's table is the widest. Reserving its width keeps the layout still while the cursor moves.
+        widest = link_details.preview_hostnames(self.grid, self.grid.list_row(self.grid.origins[0])[0], canvas)
+        self._grid_width = canvas.width - max(map(measure, (*beside, *widest)), default=0) - len(_DIVIDER)
+        needed = max(_MIN_GRID_WIDTH, *map(measure, draw_link_grid(self.grid, Canvas(canvas.width))))
+        if beside and self._grid_width >= needed:
+            left = self._draw_grid(link, Canvas(self._grid_width, canvas.height))
+            return [
+                (*line, (" " * (self._grid_width - measure(line)), ""), (_DIVIDER, "dim"), *hostname)
+                for line, hostname in zip_longest(left, beside, fillvalue=())
+            ]
+        self._grid_width = canvas.width
+        lines = self._draw_grid(link, canvas)
+        below = link_details.preview_hostnames(self.grid, link, Canvas(canvas.width, canvas.height - len(lines) - 1))
+        return [*lines, (), *below] if below else lines
 
     def _draw_grid(self, link: ClusterLink, canvas: Canvas) -> list[Line]:
         """Render the grid in the lines that the selected link's cause and fix leave free."""
@@ -269,7 +299,7 @@ class ReachabilityPanel(Lines):
                 self.action_open()
             self._key = host.key
             self._draw()
-        elif self.link is not None and offset.y < len(self._rendered.lines):
+        elif self.link is not None and offset.y < len(self._rendered.lines) and offset.x < self._grid_width:
             origin = self._rendered.origins.get(offset.y, self.link.origin)
             targets = (name for name, columns in self._rendered.targets.items() if offset.x in columns)
             target = next(targets, self.link.target)

@@ -16,6 +16,8 @@ from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, is_bad, name
 from bevel_tui.views.hosts.host_table import TableLine
 from bevel_tui.views.hosts.link_grid import BLOCKED, INTERNAL, PASSED, UNPROVEN, ClusterLink, LinkGrid
 
+#: the lines of a title, the column titles, a cluster and one hostname
+_MIN_PREVIEW_HEIGHT = 4
 _STATE_WORDS = {
     PASSED: "passed",
     BLOCKED: "blocked",
@@ -81,6 +83,21 @@ def draw_hostnames(links: Iterable[ClusterLink], canvas: Canvas) -> Iterator[tup
         if rows:
             title = TableLine(canvas.fit((f" From {name_origin(origin)}", "bold")))
             yield from ((origin, entry) for entry in (title, *host_table.draw_table(rows, canvas)))
+
+
+def preview_hostnames(grid: LinkGrid, selected: ClusterLink, canvas: Canvas) -> list[Line]:
+    """Draw as many hostnames as fit, as the selected link's origin sees them. That link's hostnames come first."""
+    links = sorted(grid.list_row(selected.origin), key=lambda link: link.target != selected.target)
+    rows = [replace(row, seconds=None) for link in links for row in link.rows if row.host]
+    if not rows or canvas.height < _MIN_PREVIEW_HEIGHT:
+        return []
+    table = host_table.draw_table(rows, canvas)[: canvas.height - 1]
+    if table[-1].row is None:  # a cluster's heading without any of its rows
+        table.pop()
+    shown = sum(entry.row is not None for entry in table)
+    count = f"  showing {shown} of {len(rows)}" if shown < len(rows) else ""
+    title = canvas.fit((f" Hostnames from {name_origin(selected.origin)}", "bold"), (count, "dim"))
+    return [title, *(entry.line for entry in table)]
 
 
 def filter_links(links: Iterable[ClusterLink], pattern: str, *, only_problems: bool) -> list[ClusterLink]:

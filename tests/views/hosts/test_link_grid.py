@@ -5,7 +5,7 @@ import pytest
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas, measure
-from bevel_tui.views.hosts.link_details import explain_link, summarize_grid
+from bevel_tui.views.hosts.link_details import explain_link, preview_hostnames, summarize_grid
 from bevel_tui.views.hosts.link_grid import build_link_grid, draw_link_grid, render_link_grid
 from tests.views.hosts.sample_links import early_link, early_links
 
@@ -129,3 +129,17 @@ def test_equal_rows_are_folded_around_the_selected_one():
     lines = [strip_styles(line) for line in render_link_grid(grid, Canvas(76, 6), ("c3", "c5")).lines]
     assert [line[:14].strip() for line in lines] == ["From", "this machine", "18 clusters", ">  4 c3", "8 c7"]
     assert "[✓]" in lines[3]
+
+
+def test_the_selected_link_s_hostnames_come_first_and_the_others_are_counted():
+    results = [host("ok", name, cluster) for cluster in THREE for name in ("peer", "orderer")]
+    grid = build_link_grid(results, THREE)
+
+    def preview(height):
+        lines = preview_hostnames(grid, grid.links["here", "north"], Canvas(78, height))
+        return [strip_styles(line).split() for line in lines]
+
+    assert [words[1] for words in preview(20) if words[0] == "to"] == ["north", "east", "west"]
+    title, _, *rows = preview(6)
+    assert (title[-3:], [words[0] for words in rows]) == (["2", "of", "6"], ["to", "orderer", "peer"])
+    assert preview(3) == []
