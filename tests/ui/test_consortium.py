@@ -113,7 +113,10 @@ async def test_two_companies_deploy_besu_from_separate_homes(size, tmp_path, mon
             shutil.copy(tmp_path / "acme" / "trade-for-members.yaml", "received.yaml")
             async with run_app(app, size) as pilot:
                 member = Operator(pilot)
-                await member.press("down", "down", "down", "enter", "f")
+                await member.press(until="waits for the founder's file" if size[0] < 100 else "Draft")
+                await member.press("enter", until="Your row is ready")
+                member.look("member-continues")
+                await member.press("f")
                 await member.enter("received.yaml", "enter", until="Ready to deploy")
                 member.look("member-review")
                 assert (get_current_step(pilot), setup.draft.contexts) == ("review", ("globex-prod",))

@@ -272,7 +272,7 @@ async def test_the_review_warns_about_east_once_and_draws_every_counted_node(pre
         (counts,) = [row.text for row in app.screen.query_one("#answers").table.rows if row.key == "nodes"]
         assert sum(int(word) for word in counts.split() if word.isdecimal()) == nodes
         assert read_screen(app).count("○") == nodes
-        assert read_screen(app).lower().count("cluster east") == 1
+        assert read_screen(app).count("Losing ") == 1
 
 
 async def test_deploying_during_a_run_returns_to_that_run(monkeypatch, tmp_path):

@@ -87,6 +87,8 @@ async def test_a_members_row_outlasts_a_failure_and_a_restart(failures, monkeypa
     async with run_app(app, (80, 24)) as pilot:
         assert_shows(pilot, "waits for the founder's file")
         await press(pilot, "enter")
+        assert_shows(pilot, "Open the founder's file")
+        await press(pilot, "r")
         await settle(pilot)
         assert_shows(pilot, row.format())
 

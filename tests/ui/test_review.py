@@ -2,7 +2,9 @@
 
 import pytest
 
+from bevel_tui import api
 from bevel_tui.cli.setup import WizardOptions, build_wizard
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Hooks
@@ -13,6 +15,7 @@ from tests.ui.snapshot import read_screen, run_app, settle
 from tests.ui.wizard import (
     DeployRequests,
     assert_shows,
+    edit_running_network,
     get_current_step,
     open_row,
     open_setting,
@@ -159,7 +162,7 @@ async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(
             setup.draft.set(("organizations", 0, "besu", role), count)
         for key, text in (
             ("ctrl+r", "Ready to deploy"),
-            ("ctrl+n", "Access: Only pods in the network's"),
+            ("ctrl+n", "This creates the Hyperledger Besu network"),
             ("y", "is deployed"),
         ):
             await user.press_keys(key)
@@ -174,3 +177,50 @@ async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(
         ):
             await user.press_keys(key)
             await user.wait_for_text(text)
+
+
+def open_real_wizard(monkeypatch, folder, contexts):
+    app, setup = open_wizard(monkeypatch, folder, hooks=Hooks(deploy=DeployRequests()))
+    for context in contexts:
+        setup.record_survey_row(ready_context(context))
+    setup.draft.pick(contexts)
+    setup.draft.set(("clusters", 0, "domain"), "east.acme.org")
+    return app, setup
+
+
+async def test_the_tasks_are_beside_the_answers_or_else_counted_on_their_tab(monkeypatch, tmp_path):
+    app, setup = open_real_wizard(monkeypatch, tmp_path, CONTEXTS[:2])
+    async with run_app(app, (120, 36)) as pilot:
+        await open_review(pilot, setup)
+        assert_shows(pilot, "1 Open TCP 443", "*.west.acme.org")
+        assert read_screen(app).count("stops") == 1, "the review says each fact once"
+        await pilot.resize_terminal(80, 24)
+        await settle(pilot)
+        assert_shows(pilot, "3 Summary: 2 things for you to do")
+        await press(pilot, "3")
+        assert_shows(pilot, "1 Open TCP 443", "*.west.acme.org")
+
+
+async def test_the_confirmation_names_each_context_without_scrolling(monkeypatch, tmp_path):
+    app, setup = open_real_wizard(monkeypatch, tmp_path, CONTEXTS)
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await press(pilot, "ctrl+n")
+        await settle(pilot)
+        assert_shows(pilot, *(f"{name} {name}-bes 2 validators, 1 member" for name in CONTEXTS), "without saving")
+        assert app.screen.query_one(".told").max_scroll_y == 0
+
+
+async def test_a_running_network_that_cannot_be_previewed_is_not_called_new(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    setup.hooks = Hooks(deploy=DeployRequests())
+
+    async def refuse(_network, _options):
+        raise BevelError(Code.KUBECONFIG, "The login has expired.")
+
+    monkeypatch.setattr(api, "preview", refuse)
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await press(pilot, "ctrl+n")
+        await settle(pilot)
+        assert_shows(pilot, "This changes network besu-haproxy in bevel-east and bevel-west:", "The login has expired.")

@@ -37,9 +37,14 @@ def describe_agreement(network: Network) -> str:
     return dump_shared(network.model_copy(update={"consortium": consortium}))
 
 
+def list_partners(network: Network) -> list[str]:
+    """Return the organizations that other companies deploy."""
+    return [organization.name for organization in network.organizations if not organization.managed]
+
+
 def needs_operator(network: Network) -> bool:
     """Return whether this is a consortium's preset that says neither who deploys it nor where."""
-    is_selected = not all(organization.managed for organization in network.organizations)
+    is_selected = bool(list_partners(network))
     return network.consortium is not None and not is_selected and not any(one.context for one in network.clusters)
 
 

@@ -117,7 +117,9 @@ class Dialog(_TextDialog[DialogButton]):
         Binding("pagedown", "page(1)", show=False, id="dialog.page-down"),
     ]
 
-    def __init__(self, title: str, text: str, answers: Sequence[DialogButton], *, until: _Until | None = None) -> None:
+    def __init__(
+        self, title: str, text: str | Content, answers: Sequence[DialogButton], *, until: _Until | None = None
+    ) -> None:
         super().__init__(title, text, [("escape", "Back")], "More")
         self._answers = (NOT_NOW, *answers) if answers and answers[0].danger else answers
         self._until = until
@@ -173,7 +175,7 @@ def show_dialog(app: App[int], dialog: ModalScreen[Result | None], then: Callabl
 
 
 def show_choice_dialog(
-    app: App[int], title: str, text: str, *answers: DialogButton, until: _Until | None = None
+    app: App[int], title: str, text: str | Content, *answers: DialogButton, until: _Until | None = None
 ) -> Dialog:
     """Show a `Dialog` and run the callback of the chosen button."""
     dialog = Dialog(title, text, answers, until=until)

@@ -20,6 +20,10 @@ from bevel_tui.ui.wizard.drafts import restore_answers
 from bevel_tui.ui.wizard.session import Setup
 
 ROW_ADVICE = "Send this row to the founder, over a channel that you both trust. It has no secrets, but it says whose signatures count."
+ROW_PURPOSE = "Your row is one line of text with your organization's name, domain and public key."
+ROW_SOURCE = "The company gets that line of text from bevel-tui's Join a network."
+ORGANIZATION_QUESTION = "Which organization is yours?"
+CONTEXT_QUESTION = "Which context has the signing key of {organization}?"
 #: the proposals that depend on the survey, which would change once the key's namespace exists or the draft is reopened
 _PINNED_PATHS = (
     ("name",), ("pods", "size"), ("dns", "mode"), ("organizations", 0, "name"),
@@ -80,7 +84,7 @@ def name_shared_file(network: Network) -> Path:
 
 def describe_sending(network: Network) -> str:
     """Say what `write_shared_file` will do."""
-    others = join_names([one.name for one in network.organizations if not one.managed])
+    others = join_names(shared_preset.list_partners(network))
     text = f"{others} must deploy the same terms, so bevel-tui writes a file for you to send. It has no secrets."
     if keyless := list_keyless(network):
         text += f" First, it stores a signing key for {join_names(keyless)} in your cluster. An existing key is kept."
@@ -89,7 +93,7 @@ def describe_sending(network: Network) -> str:
 
 def describe_sent_file(network: Network, path: Path) -> str:
     """Say what to do with the file."""
-    others = join_names([one.name for one in network.organizations if not one.managed])
+    others = join_names(shared_preset.list_partners(network))
     return (
         f"Send {path} to {others}, over a channel that you trust. Each member runs bevel-tui, chooses Join a network, "
         "and opens it.\n\nYou can deploy before or after them. Your deployment shows whom it waits for."
@@ -117,6 +121,14 @@ async def write_shared_file(setup: Setup, path: Path) -> None:
     except OSError as error:
         raise BevelError(Code.USAGE, f"Cannot write {path}: {error.strerror}.", remedy="Choose another path.") from None
     setup.agreement = shared_preset.describe_agreement(network)
+
+
+def list_membership_choices(setup: Setup, network: Network) -> tuple[list[str], list[str]]:
+    """Return the organizations and the contexts from which a member chooses. Raise BevelError if it has no context."""
+    contexts = [row.context for row in api.contexts(setup.own_kubeconfig)]
+    if not contexts:
+        raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
+    return [organization.name for organization in network.organizations], contexts
 
 
 def find_membership(setup: Setup, network: Network) -> JoiningMember | None:

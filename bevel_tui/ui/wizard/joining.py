@@ -8,9 +8,7 @@ from pathlib import Path
 
 from textual.app import App
 
-from bevel_tui import api
 from bevel_tui.network.model import Network
-from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import (
@@ -40,17 +38,14 @@ def choose_membership(app: App[int], setup: Setup, network: Network, then: Calla
             then()
 
     def ask_for_context(organization: str) -> None:
-        dialog = ChoiceList(contexts, "", title=f"Which context has the signing key of {organization}?")
+        dialog = ChoiceList(contexts, "", title=consortium.CONTEXT_QUESTION.format(organization=organization))
         show_dialog(app, dialog, lambda context: join(JoiningMember(organization, context)))
 
     if membership := consortium.find_membership(setup, network):
         join(membership)
         return
-    contexts = [row.context for row in api.contexts(setup.own_kubeconfig)]
-    if not contexts:
-        raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
-    names = [organization.name for organization in network.organizations]
-    show_dialog(app, ChoiceList(names, names[-1], title="Which organization is yours?"), ask_for_context)
+    names, contexts = consortium.list_membership_choices(setup, network)
+    show_dialog(app, ChoiceList(names, names[-1], title=consortium.ORGANIZATION_QUESTION), ask_for_context)
 
 
 def offer_shared_file(app: App[int], setup: Setup, network: Network, deploy: Callable[[], object]) -> None:

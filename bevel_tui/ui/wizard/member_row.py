@@ -24,7 +24,7 @@ from bevel_tui.ui.wizard.step_screen import StepScreen
 #: The key is the row's longest word, and must never be broken.
 _ROW_WIDTH = 72
 _WAITING = (
-    "The founder sends back a file. You can quit meanwhile. Then run bevel-tui, choose Join a network, and open it."
+    "The founder sends back a file. You can quit meanwhile. When it arrives, run bevel-tui and continue this draft."
 )
 
 
@@ -62,10 +62,15 @@ class MemberRowScreen(StepScreen):
             return Content.assemble((f"✗ {errors[0].message}\n\n", "$error"), "Press Esc to go back and correct it.")
         organization = self.draft.get(("organizations", 0, "name"))
         return Content.assemble(
-            "Your row needs a signing key, by which the other companies recognize what your deployments send them.\n\n",
-            ("Press Enter to create the key", "bold $primary"),
-            f" for {organization}, in its own namespace in context {self.draft.contexts[0]}. ",
-            "An existing key is kept, and nothing else is installed.",
+            f"{consortium.ROW_PURPOSE}\n\n",
+            ("1 Press Enter to create the key", "bold $primary"),
+            f" of {organization}, in context {self.draft.contexts[0]}.\n",
+            "  It signs what your deployments send to the other companies.\n",
+            "  Only its namespace and Secret are created. An existing key is kept.\n\n",
+            (
+                "2 Send the row to the founder.\n\n3 Open the file that comes back, and deploy your nodes.",
+                "$text-muted",
+            ),
         )
 
     def action_next(self) -> None:

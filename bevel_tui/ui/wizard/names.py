@@ -32,13 +32,16 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card, group_into_cards
 from bevel_tui.ui.widgets.choice import move_focus
 from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
+from bevel_tui.ui.wizard.consortium import ROW_SOURCE
 from bevel_tui.ui.wizard.context_rows import shortened
 from bevel_tui.ui.wizard.question import DRAWING_LINES, EditScreen, QuestionScreen
 from bevel_tui.ui.wizard.step_screen import StepScreen
 
 _COLUMNS = ("context", "organization", "cluster", "domain")
 _TITLES = ("Context", "Organization", "Cluster name", "Domain")
-_PASTE_HELP = "Each other company runs bevel-tui, chooses Join a network, and sends you its row to paste here."
+_PASTE_HELP = (
+    "Tell each company the network's name and ledger, which it needs for its row. It then deploys its own nodes."
+)
 #: The lines of the page without the table's rows and the preview
 _OTHER_LINES = 18
 _OTHER_LINES_IF_TALL = 24
@@ -98,7 +101,9 @@ class PasteField(Input):
         text: str
 
     def __init__(self) -> None:
-        super().__init__(placeholder="+ Another company: paste its row here", compact=True, id="paste")
+        super().__init__(
+            placeholder="+ Another company with its own cluster? Paste its row here", compact=True, id="paste"
+        )
         with_help(self, _PASTE_HELP)
 
     def on_paste(self, event: events.Paste) -> None:
@@ -196,7 +201,7 @@ class NamesForm(Form):
         self.evaluate()
 
     def evaluate(self) -> None:
-        """Also show the table's first problem below it."""
+        """Also show the table's first problem below it, or else a word on other companies."""
         super().evaluate()
         validation = self._draft.evaluate()
         messages = [] if self._remark is None else [self._remark]
@@ -204,6 +209,10 @@ class NamesForm(Form):
             for field in row.fields:
                 problems = self._list_problems_at(validation, field.path)
                 messages += [draw_field_problem(problem, f"{field.label}: ") for problem in problems]
+        if self._takes_rows:
+            messages.append(Content.styled(f"  {ROW_SOURCE}", "$text-muted"))
+        elif self._draft.is_joining:
+            messages.append(Content.styled("Enter the network name that the founder has told you.", "$text-muted"))
         for note in self.query("#table-note").results(Static):
             note.update(messages[0] if messages else "")
 
@@ -226,7 +235,8 @@ class NamesPage(StepScreen):
     def count_spare_lines(self) -> int:
         is_tall = self.has_class("-tall")
         table_lines = len(list_name_rows(self.draft)) * (2 if is_tall else 1)
-        spare = self.app.size.height - (_OTHER_LINES_IF_TALL if is_tall else _OTHER_LINES) - table_lines
+        server_lines = 2 * len(self.list_groups()[1].fields[1:])  # the fields that follow the question about DNS
+        spare = self.app.size.height - (_OTHER_LINES_IF_TALL if is_tall else _OTHER_LINES) - table_lines - server_lines
         return DRAWING_LINES if spare >= DRAWING_LINES else int(spare > 0)
 
     async def on_paste_field_entered(self, event: PasteField.Entered) -> None:

@@ -261,6 +261,7 @@ class PlainWizard:
     # ------------------------------------------------------------ a consortium
 
     def _choose_joining(self) -> None:
+        self.ask.write_line(consortium.ROW_PURPOSE)
         choices = [("row", "Make your row for the founder"), ("file", "Open the founder's file")]
         if self.ask.choice("Where do you start?", choices, "row") == "row":
             self.setup.begin_joining()
@@ -282,12 +283,10 @@ class PlainWizard:
         return WizardOutcome("left")
 
     def _ask_membership(self, network: Network) -> consortium.JoiningMember:
-        names = [(one.name, one.name) for one in network.organizations]
-        contexts = [(row.context, row.context) for row in api.contexts(self.setup.kubeconfig)]
-        if not contexts:
-            raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
-        organization = self.ask.choice("Which organization is yours?", names, "")
-        context = self.ask.choice(f"Which context has the signing key of {organization}?", contexts, "")
+        names, contexts = consortium.list_membership_choices(self.setup, network)
+        organization = self.ask.choice(consortium.ORGANIZATION_QUESTION, [(name, name) for name in names], "")
+        question = consortium.CONTEXT_QUESTION.format(organization=organization)
+        context = self.ask.choice(question, [(name, name) for name in contexts], "")
         return consortium.JoiningMember(organization, context)
 
     def _ask_for_partners(self) -> None:
@@ -296,6 +295,7 @@ class PlainWizard:
         if draft.is_joining or self._sandbox or self.setup.is_local:
             return
         had_domains = has_domains(draft)
+        self.ask.write_line(f"  Another company with its own cluster sends you its row. {consortium.ROW_SOURCE}")
         while text := self.ask.text("  Another company's row (Enter for none)", "", lambda _: True).strip():
             try:
                 self.ask.write_line(f"  {member_rows.add_rows(draft, text)}")
@@ -526,10 +526,8 @@ class PlainWizard:
         if forecast is not None:
             simulated = self.setup.is_simulated
             warnings = review_facts.list_warnings(self.setup.draft, forecast, simulated=simulated, is_surveying=False)
-            in_rows = {problem.message for problem in self.setup.draft.evaluate().problems}
-            warnings = [warning for warning in warnings if warning not in in_rows]
             lines += wrap(canvas, assess_network(forecast.network).sentence)
-            lines += review_facts.draw_warnings(forecast, warnings, canvas)
+            lines += review_facts.draw_notices(forecast, warnings, canvas, simulated=simulated)
         for group, members in groupby(rows, key=lambda row: row.group):
             lines += wrap(canvas, table.headings[group])
             for row in members:

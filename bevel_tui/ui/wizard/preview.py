@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
@@ -19,6 +20,9 @@ from bevel_tui.views.review.drawing import Drawing, DrawingPart, RenderedDrawing
 #: The minimum terminal width for showing the preview beside the questions
 MIN_WIDTH_FOR_SIDE_PREVIEW = 120
 _HINT_LINES = 2
+#: The lines that the drawing keeps, however long the notices are
+_MIN_DRAWING_LINES = 6
+DrawNotices = Callable[[Canvas], list[Line]]
 
 
 def _draw_facts(drawing: Drawing, canvas: Canvas) -> list[Line]:
@@ -53,6 +57,7 @@ class NetworkPreview(Lines):
         self._min_width_beside = min_width_beside
         self.border_title = title
         self._drawing = Drawing()
+        self._draw_notices: DrawNotices = lambda _: []
         self._lines_below = 0
         self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
@@ -73,8 +78,12 @@ class NetworkPreview(Lines):
     def _is_beside(self) -> bool:
         return self.app.size.width >= self._min_width_beside
 
-    def show_network(self, drawing: Drawing, spare_lines: int) -> None:
-        """Show the drawing beside or below the questions. A low terminal has only `spare_lines` for it."""
+    def show_network(self, drawing: Drawing, spare_lines: int, draw_notices: DrawNotices) -> None:
+        """Show the drawing beside or below the questions. A low terminal has only `spare_lines` for it.
+
+        The notices only appear beside the questions, where they follow the drawing.
+        """
+        self._draw_notices = draw_notices
         self._lines_below = 8 if self.app.size.height >= 40 else spare_lines
         self.set_class(self._is_beside, "-beside")
         self.display = self._is_beside or bool(self._lines_below)
@@ -86,10 +95,13 @@ class NetworkPreview(Lines):
         is_marked = self.has_focus if has_focus is None else has_focus
         first = DrawingPart(self._drawing.clusters[0].name) if self._drawing.clusters else None
         marked = (self.selected or first) if is_marked else None
-        if (self._drawing, canvas, marked) == self._drawn:
+        notices = (
+            self._draw_notices(Canvas(canvas.width, canvas.height - _MIN_DRAWING_LINES)) if self._is_beside else []
+        )
+        if (self._drawing, canvas, marked, notices) == self._drawn:
             return
-        self._drawn = (self._drawing, canvas, marked)
-        self._picture = self._lay_out(canvas, marked)
+        self._drawn = (self._drawing, canvas, marked, notices)
+        self._picture = self._lay_out(canvas, marked, notices)
         self.styles.height = "100%" if self._is_beside else len(self._picture.lines)
         self.show(self._picture.lines)
 
@@ -100,10 +112,12 @@ class NetworkPreview(Lines):
         unused_by_hint = _HINT_LINES - sum(hint.region.height for hint in self.screen.query(Hint))
         return Canvas(max(20, self.content_region.width), max(1, self.content_region.height - unused_by_hint))
 
-    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
+    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None, notices: list[Line]) -> RenderedDrawing:
         if not self._drawing.clusters:
             return RenderedDrawing([canvas.fit(("Select a cluster.".center(canvas.width), "dim"))], {})
         verdict = wrap(canvas, *self._drawing.verdict) if self._is_beside else [canvas.fit(*self._drawing.verdict)]
+        if notices:
+            verdict = notices
         room = canvas.height - len(verdict)
         picture = self._draw_clusters(Canvas(canvas.width, room), marked) if room > 0 else RenderedDrawing([], {})
         if self._is_beside and verdict and len(picture.lines) < room:

@@ -24,8 +24,9 @@ from bevel_tui.network.wizard.answers import ValidationResult
 from bevel_tui.network.wizard.loss_outlook import assess_network
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
-from bevel_tui.text.display.state_labels import glyph, plural, style
+from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.yaml_paths import YamlPath
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.help import with_help
@@ -51,6 +52,7 @@ from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.review import review_facts
 from bevel_tui.views.review.change_list import draw_effects, draw_review, is_blocked
 from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.creation import draw_creation
 from bevel_tui.views.review.drawing import Drawing
 from bevel_tui.views.review.effects import list_needed_names
 from bevel_tui.views.review.review_rows import MORE, ReviewTable
@@ -63,9 +65,10 @@ if TYPE_CHECKING:
 #: The minimum width for showing a preset with its comments
 _MIN_WIDTH_FOR_COMMENTS = 120
 #: The minimum height for showing the summary below the answers
-_MIN_HEIGHT_FOR_TAB = 36
+_MIN_HEIGHT_FOR_TAB = 40
 #: The width of the text in a dialog
-_DIALOG_WIDTH = 68
+_DIALOG_WIDTH = 69
+_DIALOG_MARGINS = 11
 _BACK = make_no_button("Back to review")
 _CHECK_FIRST = Content.styled(
     "! These values are permanent. Check them, and then choose Deploy again.", "bold $warning"
@@ -219,6 +222,20 @@ class ReviewScreen(StepScreen):
             return super().describe_network()
         return review_facts.describe_forecast(self.draft, self._forecast)
 
+    def draw_notices(self, canvas: Canvas) -> list[Line]:
+        if self._forecast is None or (self.has_class("-viewing") and self._view == "needs"):
+            return []
+        lines = self._draw_all_notices(self._forecast, Canvas(canvas.width))
+        if len(lines) > canvas.height:
+            return [*lines[: max(0, canvas.height - 1)], canvas.fit(("Press 3 to read on.", "dim"))]
+        return lines
+
+    def _draw_all_notices(self, forecast: Forecast, canvas: Canvas) -> list[Line]:
+        warnings = self._list_warnings(forecast)
+        if self.setup.is_running:  # its firewalls and DNS records are in place
+            return review_facts.draw_warnings(forecast, warnings, canvas)
+        return review_facts.draw_notices(forecast, warnings, canvas, simulated=self.setup.is_simulated)
+
     def _update_forecast(self) -> None:
         network = self.draft.evaluate().network
         can_read = self.setup.can_read_clusters
@@ -248,21 +265,23 @@ class ReviewScreen(StepScreen):
             )
         if self._forecast.conflict is not None:
             return Content.styled("✗ This network conflicts with another one. See the Summary tab.", "bold $error")
-        warning_count = len(
-            {*(problem.message for problem in validation.problems), *self._list_warnings(self._forecast)}
-        )
-        warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
         if self.setup.is_running:
             text = f"Network {validation.network.name} exists. Deploy to apply your changes."
-            return Content.assemble((text, "bold"), (warnings, "$warning"))
+            return Content.assemble((text, "bold"), self._point_to_warnings(validation, self._forecast))
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         if self._is_checking:
             badge = (" ◐ Checking…       ", "reverse")
         losses = assess_network(self._forecast.network)
-        if losses.state != "ok" and self.app.size.height >= _MIN_HEIGHT_FOR_TAB:  # the summary below has the details
-            return Content.assemble(badge, (warnings, "$warning"))
         fact = (f" {glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
-        return Content.assemble(badge, fact, (warnings, "$warning"))
+        return Content.assemble(badge, fact, self._point_to_warnings(validation, self._forecast))
+
+    def _point_to_warnings(self, validation: ValidationResult, forecast: Forecast) -> Content:
+        """Return a line that says where the warnings are, unless they are already beside the answers."""
+        in_rows = {problem.message for problem in validation.problems}
+        in_tab = set() if self.has_class("-beside") else set(self._list_warnings(forecast))
+        places = {"at the end of the list": in_rows, "in the Summary (press 3)": in_tab}
+        counts = [f"{plural(len(warnings), 'warning')} {place}" for place, warnings in places.items() if warnings]
+        return Content.styled(f"\n! {', and '.join(counts)}" if counts else "", "$warning")
 
     def _compare_if_running(self) -> None:
         # A deployment may be changing the clusters. `is_current` would also hold for the screen just below its own.
@@ -409,6 +428,8 @@ class ReviewScreen(StepScreen):
         is_closed = (
             self.app.size.height < _MIN_HEIGHT_FOR_TAB and self._view != "changes" and not self.has_class("-viewing")
         )
+        if is_closed and not self.has_class("-beside"):
+            titles[names.index("needs")] += self._count_tasks()
         views.show_tabs(titles, None if is_closed else names.index(self._view))
         views.set_class(is_closed, "-closed")
         self.set_class(not is_closed and self._view == "needs" and not self.has_class("-viewing"), "-summarized")
@@ -416,9 +437,19 @@ class ReviewScreen(StepScreen):
         view = self.query_one("#view", Static)
         view.set_class(self._view == "document", "-whole-lines")
         view.update(self._build_view_content())
+        self._draw_network()
+
+    def _count_tasks(self) -> str:
+        """Return the end of the Summary tab's title, which tells that the closed tab has tasks for the user."""
+        if self._forecast is None or self.setup.is_running:
+            return ""
+        count = len(review_facts.list_user_tasks(self._forecast, simulated=self.setup.is_simulated))
+        return f": {plural(count, 'thing')} for you to do" if count else ""
 
     def on_resize(self) -> None:
+        self._draw_network()  # decides whether the notices are beside the answers
         self._show_view()
+        self.query_one("#verdict", Static).update(self._draw_readiness(self.draft.evaluate()))
 
     def _build_view_content(self) -> Content:
         network = self.draft.evaluate().network
@@ -446,8 +477,10 @@ class ReviewScreen(StepScreen):
         if self._view == "plan":
             return plan_summary.plan_graph(forecast.plan, width, [each.name for each in forecast.network.clusters])
         canvas = Canvas(width)
-        warnings = review_facts.draw_warnings(forecast, self._list_warnings(forecast), canvas)
-        return join_lines([*warnings, *review_facts.draw_summary(forecast, canvas, simulated=self.setup.is_simulated)])
+        is_shown_beside = self.has_class("-beside") and not self.has_class("-viewing")
+        notices = [] if is_shown_beside else self._draw_all_notices(forecast, canvas)
+        summary = review_facts.draw_summary(forecast, canvas, simulated=self.setup.is_simulated)
+        return join_lines([*notices, (), *summary] if notices else summary)
 
     def _list_warnings(self, forecast: Forecast) -> list[str]:
         return review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)
@@ -538,38 +571,37 @@ class ReviewScreen(StepScreen):
 
     def _confirm_deployment(self) -> None:
         simulated = self.setup.is_simulated
-        parts = self._describe_deployment()
         answers = [make_yes_button("Deploy", self._start_deployment, danger=not simulated)]
         if self.setup.dirty:
-            parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
-            save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
+            save = DialogButton(
+                "s",
+                "Save your answers as a preset file, then deploy",
+                partial(self.action_save, self._start_deployment),
+            )
             answers = [save, answers[0]._replace(label="Deploy without saving")]
         # Deploying to simulated clusters is harmless, so Back does not need to be the default.
         answers.insert(len(answers) if simulated else 0, _BACK)
         title = "Deploy to simulated clusters?" if simulated else "Deploy to real clusters?"
         if self.setup.is_local:
             title = "Deploy to clusters on this machine?"
-        show_choice_dialog(self.app, title, "\n\n".join(parts), *answers)
+        show_choice_dialog(self.app, title, self._describe_deployment(), *answers).add_class("-long")
 
-    def _describe_deployment(self) -> list[str]:
-        """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
-        assert self._forecast is not None  # noqa: S101 - the answers have no errors
-        network = self._forecast.network
-        clusters = targets(network)
-        width = max((len(name) for name, _ in clusters), default=0)
-        places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
-        if self._preview is not None:
-            changes = self._draw_changes(_DIALOG_WIDTH).plain
-            return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
-        access = ReviewTable(self.draft, self._forecast).describe_access()
-        notes = [
-            f"Access: {access.text}.",
-            "\n".join(f"! {warning}" for warning in self._list_warnings(self._forecast)),
-        ]
-        return [
-            f"Network {network.name}: {review_facts.describe_size(self._forecast)}:\n{places}",
-            *filter(None, notes),
-        ]
+    def _describe_deployment(self) -> Content:
+        """Describe what will be created or changed, and in which contexts."""
+        forecast = self._forecast
+        assert forecast is not None  # noqa: S101 - the answers have no errors
+        width = min(_DIALOG_WIDTH, self.app.size.width - _DIALOG_MARGINS)
+        if self._compared is not None:
+            contexts = join_names([context for _, context in targets(forecast.network)])
+            heading = f"This changes network {forecast.network.name} in {contexts}:\n\n"
+            return Content.assemble(heading, self._draw_changes(width))
+        access = ReviewTable(self.draft, forecast).describe_access().text
+        losses = assess_network(forecast.network)
+        warnings = [losses.sentence] if losses.state == "warning" else []
+        warnings += dict.fromkeys(problem.message for problem in self.draft.evaluate().problems)
+        warnings += self._list_warnings(forecast)
+        is_trial = self.draft.is_on_this_machine
+        return join_lines(draw_creation(forecast, access, warnings, Canvas(width), is_trial=is_trial))
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
         """Offer simulated, local or other clusters when the preset's contexts are missing from the kubeconfig."""

@@ -21,6 +21,9 @@ from bevel_tui.views.review.review_rows import (
     measure_labels,
 )
 
+#: The minimum height of the terminal for blank lines between the groups
+_MIN_HEIGHT_FOR_GAPS = 34
+
 
 class ReviewList(DescribedOptions):
     """Lists the common rows, all rows, or the results of a search. The cursor starts at the row with `first_key`."""
@@ -87,12 +90,17 @@ class ReviewList(DescribedOptions):
         canvas = Canvas(max(20, (self.content_region.width or self.app.size.width - 2) - 1))
         label_width = measure_labels(rows)
         headings = self.table.headings if self.table else HEADINGS
+        has_gaps = self.app.size.height >= _MIN_HEIGHT_FOR_GAPS
         options = []
         for index, row in enumerate(rows):
             if index == 0 or row.group != rows[index - 1].group:
-                options.append(Option(Content.styled(headings[row.group], "bold $primary"), disabled=True))
-                self._drawn.append((None, ""))
+                gap = "\n" if index and has_gaps else ""
+                options.append(Option(Content.styled(gap + headings[row.group], "bold $primary"), disabled=True))
+                self._drawn += [(None, "")] * (1 + len(gap))
             lines = draw_row(row, label_width, canvas)
+            if row.table is not None and has_gaps:
+                options.append(Option("", disabled=True))
+                self._drawn.append((None, ""))
             options.append(Option(join_lines(lines), id=row.key))
             self._drawn += [(row, " ".join(strip_styles(line).split())) for line in lines]
         top = self.scroll_y

@@ -69,7 +69,7 @@ class _Entry(NamedTuple):
 _ENTRIES = {
     "new": _Entry(
         "+", "New network", "In your clusters, on this machine, or simulated",
-        ("Choose the clusters, a ledger, a gateway and the organizations.",
+        ("Choose the clusters, a ledger and a gateway, and say who runs where.",
          "Nothing changes until you review and confirm.", "If you quit, your answers are saved as a draft."),
     ),
     "import": _Entry(
@@ -79,7 +79,7 @@ _ENTRIES = {
     ),
     "join": _Entry(
         "→", "Join a network", "One that another company founds",
-        ("First make your row, with your signing key, and send it to the founder.",
+        ("First send the founder your row: your name, domain and public key.",
          "Then open the file that comes back, and deploy your own nodes."),
     ),
     "demo": _Entry(
@@ -170,7 +170,7 @@ class StartScreen(BaseScreen):
         return {name: entry for name, entry in _ENTRIES.items() if is_offered.get(name, True)}
 
     def _draw_entry(self, entry: _Entry) -> Content:
-        """Render a fixed entry. On narrow terminals, which have no preview, the help text goes beside the title."""
+        """Render a fixed entry. On narrow terminals, the help text goes beside the title."""
         help_text = entry.help if self.app.size.width < 100 else ""
         sign = (f"  {entry.sign} ", "bold $primary")
         return Content.assemble(sign, entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
@@ -224,6 +224,7 @@ class StartScreen(BaseScreen):
         selected_id = selected_id or (self._selected_id if self._has_moved else "")
         options = self._list_options()
         ids = [option.id for option in options]
+        self.set_class(not (self._networks or self._drafts), "-first-visit")
         ways = self.query_one(OptionList)
         ways.set_options(options)
         ways.highlighted = ids.index(selected_id) if selected_id in ids else int(options[0].disabled)
@@ -266,7 +267,8 @@ class StartScreen(BaseScreen):
             else:
                 entry = _ENTRIES[selected]
                 title = entry.title
-                lines = start_preview.draw_entry((f"{entry.help}.", *entry.details), canvas)
+                summary = () if self.has_class("-narrow") else (f"{entry.help}.",)  # or else the list has it
+                lines = start_preview.draw_entry((*summary, *entry.details), canvas)
             preview.border_title = Content(clean(title))
             preview.show(lines, selected)
 
@@ -530,7 +532,11 @@ class StartScreen(BaseScreen):
                 fields = ", ".join(map(format_path, missing))
                 text = f"Drafts don't store URLs with passwords. Enter these values again: {fields}"
                 self.app.notify(text, severity="warning", timeout=60, markup=False)
-            self._open_steps(*self.setup.list_resumed_steps(stored.step))
+            resume = partial(self._open_steps, *self.setup.list_resumed_steps(stored.step))
+            if self.setup.draft.is_joining and self.setup.draft.key_place:
+                self._offer_founders_file(resume)
+            else:
+                resume()
 
     def _find_running(self, draft: StoredDraft) -> Network | None:
         """Return the stored preset of the listed network that a draft edits, if there is one."""
@@ -578,15 +584,27 @@ class StartScreen(BaseScreen):
                 await self.setup.choose_source(source)
             self._open_steps("clusters")
 
+    def _offer_founders_file(self, show_row: Callable[[], None]) -> None:
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.wizard.existing_networks import ask_for_shared_file
+
+        text = "Your row is ready. Once the founder has added it, you get a file to deploy."
+        open_file = DialogButton("f", "Open the founder's file", partial(ask_for_shared_file, self.app, self.setup))
+        show_choice_dialog(self.app, "Join a network", text, open_file, DialogButton("r", "Show your row", show_row))
+
     def _offer_joining(self) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.wizard.consortium import ROW_PURPOSE
         from bevel_tui.ui.wizard.existing_networks import ask_for_shared_file
 
         def make_row() -> None:
             self.setup.begin_joining()
             self._open_steps("clusters")
 
-        text = "Ask the founder for the network's name and its ledger. Nobody shares a kubeconfig."
+        text = (
+            f"{ROW_PURPOSE} The founder adds it to the network, and sends back a file that you deploy.\n\n"
+            "Ask the founder for the network's name and its ledger. Nobody shares a kubeconfig."
+        )
         first = DialogButton("r", "First: make your row for the founder", make_row)
         second = DialogButton("f", "Then: open the founder's file", partial(ask_for_shared_file, self.app, self.setup))
         show_choice_dialog(self.app, "Join a network", text, first, second)

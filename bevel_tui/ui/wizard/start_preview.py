@@ -1,4 +1,4 @@
-"""The preview pane on the right of the home screen, which describes the selected entry on large terminals."""
+"""The preview pane of the home screen, which describes the selected entry if there is room."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ if TYPE_CHECKING:
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
 #: Lines reserved above the example, so that it stays in place as the cursor moves
-_TEXT_HEIGHT = 7
+_TEXT_HEIGHT = 4
+_MIN_HEIGHT_FOR_MARGINS = 18
 
 
 def _sketch_cluster(name: str, first: str, second: str) -> ClusterBox:
@@ -35,8 +36,10 @@ def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Li
 
 def draw_entry(sentences: Sequence[str], canvas: Canvas) -> list[Line]:
     """Render the description of a fixed entry, followed by an example network."""
-    lines: list[Line] = [(), *(line for sentence in sentences for line in wrap(canvas, sentence))]
+    lines = [line for sentence in sentences for line in wrap(canvas, sentence)]
     lines += [()] * (_TEXT_HEIGHT - len(lines))
+    if canvas.height >= _MIN_HEIGHT_FOR_MARGINS:
+        lines = [(), *lines, (), ()]
     lines.append((("Example network", "dim"),))
     return [*lines, *draw(Drawing(_EXAMPLE), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
 

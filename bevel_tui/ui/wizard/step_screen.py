@@ -17,6 +17,8 @@ from textual.widgets import Static
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.labels import FOLDED
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.yaml_paths import YamlPath
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
@@ -51,21 +53,23 @@ class Steps(Widget):
 
     def render(self) -> Content:
         """Render the steps by name if they fit, and otherwise by number."""
-        full_line = self._draw_step_line(names=True)
-        return full_line if full_line.cell_length <= self.size.width else self._draw_step_line(names=False)
+        for joint in (" ─── ", "›") if self.size.width >= 100 else ("›",):
+            line = self._draw_step_line(joint, names=True)
+            if line.cell_length <= self.size.width:
+                return line
+        return self._draw_step_line("›", names=False)
 
     def on_click(self, event: events.Click) -> None:
         for columns, section in self._spans:
             if event.x - 1 in columns:
                 cast("StepScreen", self.screen).visit(section)
 
-    def _draw_step_line(self, *, names: bool) -> Content:
+    def _draw_step_line(self, joint: str, *, names: bool) -> Content:
         line = Content("")
         self._spans = []
         position = next((index for index, step in enumerate(self._steps) if step.id == self._current_id), -1)
         for index, section in enumerate(self._steps):
             if index:
-                joint = " ─── " if self.size.width >= 100 else "›"
                 line += Content.styled(joint, "$primary" if index <= position else "$text-muted")
             start = line.cell_length
             title = f" {section.title if names else index + 1} "
@@ -214,7 +218,7 @@ class StepScreen(BaseScreen):
         self.set_class(self.app.size.width >= self.min_width_for_side_preview, "-beside")
         is_expanded = any(form.is_expanded for form in self.query(Form))
         spare_lines = min(1, self.count_spare_lines()) if is_expanded else self.count_spare_lines()
-        self.query_one(NetworkPreview).show_network(self.describe_network(), spare_lines)
+        self.query_one(NetworkPreview).show_network(self.describe_network(), spare_lines, self.draw_notices)
 
     def count_spare_lines(self) -> int:
         """Return how many lines the questions leave for the preview on a terminal of 24 lines."""
@@ -223,6 +227,10 @@ class StepScreen(BaseScreen):
     def describe_network(self) -> Drawing:
         """Return the drawing for the preview."""
         return describe_draft(self.draft)
+
+    def draw_notices(self, canvas: Canvas) -> list[Line]:
+        """Return the lines that replace the drawing's verdict, if it is beside the questions."""
+        return []
 
     def on_network_preview_opened(self, event: NetworkPreview.Opened) -> None:
         """Go to the settings of the cluster or organization that was opened in the preview."""

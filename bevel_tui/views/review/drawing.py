@@ -195,7 +195,7 @@ def _draw_loss(state: str, canvas: Canvas) -> Line:
 
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
-    line = canvas.fit(cluster.gateway, "  ", (cluster.domain, "dim"))
+    line = canvas.fit(cluster.gateway, ("  " + cluster.domain if cluster.domain else "", "dim"))
     return line if measure(line) < canvas.width else canvas.fit(cluster.gateway)  # a truncated domain is useless
 
 

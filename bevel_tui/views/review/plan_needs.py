@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import math
 import operator
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.gateways.node_ports import describe_forwarding, format_ports
@@ -24,7 +24,7 @@ _SIZE_ADVICE = "; choose a smaller size in the review"
 
 def list_firewall_tasks(plan: Plan) -> list[str]:
     """Return instructions for the ports that the user must open, grouping clusters that need the same ports."""
-    gateways = [step for step in plan.steps if isinstance(step, AddressStep)]
+    gateways = [step for step in plan.steps if isinstance(step, AddressStep) and step.managed]
     ports = {step.cluster: step.ports for step in gateways}
     tasks = [describe_forwarding(step) for step in gateways if step.public_address]
     for opened in dict.fromkeys(ports.values()):
@@ -45,21 +45,26 @@ def list_cluster_warnings(wanted: Mapping[str, Footprint], rows: Mapping[str, Su
 
 
 def draw_needs(plan: Plan, wanted: Mapping[str, Footprint], canvas: Canvas, *, simulated: bool) -> list[Line]:
-    """Render the user's tasks, each cluster's resource usage and the duration."""
-    lines: list[Line] = []
-    for number, task in enumerate([] if simulated else _list_tasks(plan), start=1):
-        lines += wrap(canvas, (f"  {number}  ", "cyan"), task, hang=5)
-    if lines:
-        lines = [(("To do", "bold"),), *lines, ()]
-    lines += [(("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
+    """Render each cluster's resource usage and the duration."""
+    lines: list[Line] = [(("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
     return [*lines, (), (("Duration", "bold"),), *wrap(canvas, "  ", _estimate_duration(plan, simulated=simulated))]
 
 
-def _list_tasks(plan: Plan) -> list[str]:
+def draw_tasks(tasks: Sequence[str], canvas: Canvas) -> list[Line]:
+    """Render the user's tasks as a numbered list."""
+    lines: list[Line] = [(("To do", "bold"),)] if tasks else []
+    for number, task in enumerate(tasks, start=1):
+        lines += wrap(canvas, (f"{number} ", "cyan"), task)
+    return lines
+
+
+def list_tasks(plan: Plan) -> list[str]:
+    """Return what the user must do outside bevel-tui."""
     tasks = list_firewall_tasks(plan)
-    domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
+    dns_steps = [step for step in plan.steps if isinstance(step, DnsStep) and step.managed]
+    domains = [f"*.{step.domain}" for step in dns_steps if step.mode == "manual"]
     if domains:
-        tasks.append(f"Create the DNS records shown during deployment for {few(domains)}")
+        tasks.append(f"When the deployment asks, create DNS records for {few(domains)}")
     return tasks
 
 

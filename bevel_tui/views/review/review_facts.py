@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.network.ledger.fatal_losses import describe_cluster_losses
+from bevel_tui.network.ledger.fatal_losses import describe_cluster_losses, describe_data_losses
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard.answers import Draft
@@ -20,6 +20,7 @@ from bevel_tui.network.wizard.version_status import describe_version_status
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.versions.version_facts import find_advisories
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.text.address_names import is_placeholder
@@ -30,7 +31,7 @@ from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.draft_drawing import describe_draft
 from bevel_tui.views.review.drawing import Drawing
-from bevel_tui.views.review.plan_needs import draw_needs, list_cluster_warnings
+from bevel_tui.views.review.plan_needs import draw_needs, draw_tasks, list_cluster_warnings, list_tasks
 
 
 def read_domains(network: Network) -> dict[str, str]:
@@ -80,16 +81,9 @@ def _list_nodes(forecast: Forecast) -> list[tuple[str, str]]:
     return [(organization, role) for (organization, _), role in roles.items()]
 
 
-def describe_size(forecast: Forecast) -> str:
-    """Count the nodes that `describe_forecast` draws, with their organizations and clusters."""
-    nodes = plural(len(_list_nodes(forecast)), "node")
-    organizations = plural(len(forecast.network.organizations), "organization")
-    return f"{nodes} of {organizations} in {plural(len(forecast.network.clusters), 'cluster')}"
-
-
-def count_nodes(forecast: Forecast) -> str:
-    """Count the nodes of each kind, such as ``3 orderers, 3 peers``."""
-    counts = Counter(role for _, role in _list_nodes(forecast))
+def count_nodes(forecast: Forecast, organization: str | None = None) -> str:
+    """Count the nodes of each kind, such as ``3 orderers, 3 peers``, in the network or in one organization."""
+    counts = Counter(role for owner, role in _list_nodes(forecast) if organization in (None, owner))
     return ", ".join(
         plural(count, _name_kind(role), "notaries" if role == "notary" else "") for role, count in counts.items()
     )
@@ -100,13 +94,29 @@ def _name_kind(role: str) -> str:
 
 
 def draw_summary(forecast: Forecast, canvas: Canvas, *, simulated: bool) -> list[Line]:
-    """Render what the review's rows leave out: the user's tasks, each cluster's share of the size, and the volumes."""
+    """Render what the review's rows leave out: each cluster's share of the size, the volumes and the weak points."""
     return [
         *draw_needs(forecast.plan, measure_clusters(forecast), canvas, simulated=simulated),
         (),
         *wrap_fact(canvas, "Volumes  ", describe_volumes(forecast)),
         *wrap_fact(canvas, "Latency  ", _describe_latency(forecast)),
+        *wrap_fact(canvas, "If lost  ", _explain_losses(forecast.network)),
     ]
+
+
+def _explain_losses(network: Network) -> str:
+    """Return the reasons for the review's headline, unless that says it all."""
+    state = assess_network(network).state
+    losses = describe_cluster_losses(network)
+    reasons = [warning for warning in losses.warnings if warning not in _list_loss_warnings(network)]
+    return "" if state == "ok" else " ".join(filter(None, (*reasons, losses.remark)))
+
+
+def _list_loss_warnings(network: Network) -> list[str]:
+    """Return the warnings about the loss of a cluster that the review's headline does not cover."""
+    if assess_network(network).state == "warning":
+        return list(describe_data_losses(network))
+    return list(describe_cluster_losses(network).warnings)
 
 
 def _describe_latency(forecast: Forecast) -> str:
@@ -120,7 +130,7 @@ def _describe_latency(forecast: Forecast) -> str:
 
 
 def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
-    """Return a drawing of the draft with the forecast's nodes, and without the facts that the review's rows state."""
+    """Return a drawing of the draft with the forecast's nodes, and without the facts that the review states."""
     drawing = describe_draft(draft)
     nodes = _list_nodes(forecast)
     clusters = []
@@ -128,7 +138,7 @@ def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
         boxes = []
         for box in cluster.organizations:
             boxes.append(replace(box, nodes=tuple(role for owner, role in nodes if owner == box.name)))
-        clusters.append(replace(cluster, organizations=tuple(boxes), domain="", gateway=""))
+        clusters.append(replace(cluster, organizations=tuple(boxes), domain="", gateway="", if_lost=""))
     return replace(drawing, clusters=tuple(clusters), facts=(), verdict=())
 
 
@@ -141,12 +151,13 @@ def add_read_error(forecast: Forecast, error: BevelError) -> Forecast:
 def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surveying: bool = True) -> list[str]:
     """Return the warnings about the loss of a cluster, the ledger's version, the plan and the clusters.
 
-    `is_surveying` means that a survey result is expected for every cluster.
+    Those that have a row in the review are left out. `is_surveying` means that a survey result is expected for every cluster.
     """
     network = forecast.network
-    warnings = [*describe_cluster_losses(network).warnings, *forecast.warnings]
+    warnings = [*_list_loss_warnings(network), *forecast.warnings]
     state, trials = describe_version_status(draft)
-    if state == "warning" and not simulated:
+    has_advisories = find_advisories(draft.platform, getattr(network.platform, "version", "") or "")
+    if state == "warning" and not simulated and not has_advisories:  # the plan's notes name the advisories
         warnings.append(f"{PLATFORMS[draft.platform].title}: {trials}")
     repeated = PLATFORMS[network.platform.type].list_loss_notes(network)
     warnings += [note for note in forecast.plan.notes if note not in repeated]
@@ -157,17 +168,23 @@ def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surve
         for name, needs in footprint(forecast.plan).items()
         if name in own_names and (is_surveying or rows.get(name))
     }
-    return list(dict.fromkeys([*warnings, *list_cluster_warnings(wanted, rows)]))
+    in_rows = {problem.message for problem in draft.evaluate().problems}
+    return [each for each in dict.fromkeys([*warnings, *list_cluster_warnings(wanted, rows)]) if each not in in_rows]
 
 
 def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -> list[Line]:
-    """Render the result of `list_warnings`, with any conflict and the remark on the loss of a cluster."""
-    paragraphs = [(f"! {warning}", "yellow") for warning in warnings]
-    losses = describe_cluster_losses(forecast.network)
-    if losses.remark and assess_network(forecast.network).state != "ok":  # otherwise the headline has said it all
-        remark = (f"  {losses.remark}", "dim") if losses.warnings else (losses.remark, "")
-        paragraphs.insert(len(losses.warnings), remark)
-    lines: list[Line] = []
-    if forecast.conflict is not None:
-        lines += draw_problem(from_error(forecast.conflict), canvas)
-    return lines + [line for paragraph in paragraphs for line in wrap(canvas, paragraph)]
+    """Render the result of `list_warnings`, after any conflict."""
+    lines = [] if forecast.conflict is None else draw_problem(from_error(forecast.conflict), canvas)
+    return lines + [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
+
+
+def list_user_tasks(forecast: Forecast, *, simulated: bool) -> list[str]:
+    """Return what the user must do outside bevel-tui. Simulated clusters need nothing."""
+    return [] if simulated else list_tasks(forecast.plan)
+
+
+def draw_notices(forecast: Forecast, warnings: Iterable[str], canvas: Canvas, *, simulated: bool) -> list[Line]:
+    """Render what needs the user's attention: the warnings, and then the tasks."""
+    alerts = draw_warnings(forecast, warnings, canvas)
+    tasks = draw_tasks(list_user_tasks(forecast, simulated=simulated), canvas)
+    return [*alerts, (), *tasks] if alerts and tasks else alerts + tasks

@@ -319,6 +319,8 @@ class ReviewTable:
         if not asked:
             return None
         text = ", ".join(f"{each.owner}: {each.text}" for each in asked if each.text)
+        if len(asked) == len(self._draft.clusters) > 1 and len({each.text for each in asked}) == 1 and text:
+            text = f"{asked[0].text} in each cluster"
         row = replace(row, text=text or "As the clusters report them; change this behind NAT", path=None)
         row = replace(row, is_rare=self._draft.is_on_this_machine and not text)
         is_in_ledger = self._draft.by_address or self._draft.has_address_names

@@ -109,3 +109,17 @@ async def test_a_conflict_with_another_network_is_shown_with_its_remedy(deployed
     lines = review_facts.draw_warnings(forecast, [], Canvas(1000))
     assert strip_styles(lines[0]).endswith(f"[{forecast.conflict.code}]")
     assert forecast.conflict.remedy in "\n".join(map(strip_styles, lines))
+
+
+def test_each_warning_has_one_place():
+    setup = open_preset("besu-haproxy")
+    setup.draft.set(("platform", "version"), "26.8.0")
+    setup.draft.set(("organizations", 0, "besu", "validators"), 2)
+    validation = setup.draft.evaluate()
+    forecast = setup.estimate(validation.network)
+    warnings = review_facts.list_warnings(setup.draft, forecast, simulated=False, is_surveying=False)
+    assert validation.problems and not {problem.message for problem in validation.problems} & set(warnings)
+    assert sum("advisories" in warning for warning in warnings) == 1
+    (reason,) = describe_cluster_losses(forecast.network).warnings
+    summary = " ".join(map(strip_styles, review_facts.draw_summary(forecast, Canvas(1000), simulated=False)))
+    assert reason in summary and reason not in warnings
