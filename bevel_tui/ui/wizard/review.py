@@ -483,7 +483,11 @@ class ReviewScreen(StepScreen):
         return join_lines([*notices, (), *summary] if notices else summary)
 
     def _list_warnings(self, forecast: Forecast) -> list[str]:
-        return review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)
+        warnings = review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)
+        losses = assess_network(forecast.network)
+        if self.setup.is_running and losses.state == "warning":  # only a new network's headline says it
+            return [losses.sentence, *warnings]
+        return warnings
 
     # ------------------------------------------------------------ deploying
 

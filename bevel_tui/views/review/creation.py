@@ -12,6 +12,7 @@ from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.steps import DnsStep, ReleaseStep
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
@@ -52,7 +53,7 @@ def draw_creation(
         "To do": "" if is_trial else ". ".join(list_firewall_tasks(forecast.plan)),
         "Access": access,
         "Members": f"The deployment waits for {join_names(partners)}" if partners else "",
-        "To stop": "" if is_trial else f"bevel-tui destroy {network.name}",
+        "To stop": "" if is_trial else bevel_tui_command(network.name, "destroy").spell(),
     }
     return lines + [
         line for label, text in facts.items() for line in wrap_fact(canvas, label.ljust(_LABEL_WIDTH), text)
