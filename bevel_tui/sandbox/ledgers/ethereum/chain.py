@@ -45,6 +45,7 @@ from bevel_tui.sandbox.workloads.load_balancer_ranges import is_dropped
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
+_PEERS = "besu-peers"
 #: The minimum time for which connections are cached, in simulated seconds.
 _MIN_CACHE_SECONDS = 1.0
 #: Computing connections takes quadratic time, so they are cached for at least this multiple of the time it took.
@@ -218,15 +219,15 @@ class Ledger:
     def watch(self, site: Site) -> None:
         """Update the chains whenever a node's pod changes, so that block heights stay correct when quorum is lost."""
         site.view.listen(["Pod"], self._on_pod_change)
-        site.view.listen(["ConfigMap"], self._on_firewall_change)
+        site.view.listen(["ConfigMap"], self._on_config_map_change)
         site.view.listen(["Service"], self._on_service_change)
 
     def _on_service_change(self, _change: str, _kind: str, service: MutableObject) -> None:
         if service["spec"].get("type") == "LoadBalancer":  # its source ranges may have changed
             self._reconnect()
 
-    def _on_firewall_change(self, _change: str, _kind: str, config_map: MutableObject) -> None:
-        if config_map["metadata"]["name"] == INSIDE:
+    def _on_config_map_change(self, _change: str, _kind: str, config_map: MutableObject) -> None:
+        if config_map["metadata"]["name"] in (INSIDE, _PEERS):  # the firewall, or the allowlist
             self._reconnect()
 
     def _reconnect(self) -> None:
@@ -769,7 +770,7 @@ def _is_admitted(public_key: str, peer: SimulatedNode) -> bool:
     """
     if b'p2p-interface="127.0.0.1"' not in peer.config:
         return True
-    listed = peer.site.view.read("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers")
+    listed = peer.site.view.read("ConfigMap", peer.pod["metadata"]["namespace"], _PEERS)
     return public_key in listed.data.get("static-nodes.json", "")
 
 
