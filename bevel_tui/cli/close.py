@@ -35,9 +35,9 @@ if TYPE_CHECKING:
 @options.output("text", "plain", "jsonl")
 @options.color
 def command(preset: str | None, dry_run: bool, yes: bool, output: str, color: str, **run_fields: Any) -> int:
-    """Secure a network that bevel-tui 0.1 or 0.2 deployed with insecure defaults.
+    """Replace a network's default passwords, and stop exposing its administration APIs.
 
-    bevel-tui generates new passwords, and stops exposing administration APIs. Nodes restart one at a time. If you
+    You only need this command if `status` or `check` suggests it (docs/upgrade.md). Nodes restart one at a time. If you
     specify a file, the command also deploys its changes, and shows their effects. If it is interrupted, run it again.
 
     \b

@@ -40,7 +40,6 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
       bevel-tui images my-network.yaml
       bevel-tui images my-network.yaml -o crane > copy.sh
     """
-    from bevel_tui.records.network import BEVEL_DEFAULTS
 
     network = options.load_network(preset, decide=False)
     sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
@@ -56,8 +55,8 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
         click.echo("\n".join(_build_script(_COPY[output], images, needed_charts)))
     if network.defaults is None:
         print_text(
-            f"note: this list is for a new network. For a running one, set its `platform.version` and `defaults` "
-            f"({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it).",
+            "note: this list is for a new network. For a running one, set its `platform.version` and `defaults` "
+            "(docs/upgrade.md).",
             err=True,
         )
 

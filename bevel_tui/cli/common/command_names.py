@@ -18,7 +18,7 @@ SECTIONS = {
         "deploy": "Create, change or repair a network.",
         "plan": "Show what a deployment would do, or what it would change now.",
         "rollback": "Deploy an earlier revision of a network.",
-        "close": "Secure a network that bevel-tui 0.1 or 0.2 deployed.",
+        "close": "Replace default passwords, and hide administration APIs.",
         "renew": "Renew a network's certificates, one node at a time.",
         "backup": "Create an encrypted backup of keys, genesis and certificates.",
         "restore": "Restore a backup to a cluster that has lost its keys.",

@@ -11,7 +11,6 @@ import yaml
 
 from bevel_tui.api.manifests import find_release, render_manifests
 from bevel_tui.cli.output.text_stream import print_text
-from bevel_tui.records.network import BEVEL_DEFAULTS
 from bevel_tui.text.yaml_documents import PlainDumper
 
 if TYPE_CHECKING:
@@ -49,7 +48,7 @@ async def print_manifests(network: Network, name: str, options: RunOptions, *, a
     if network.defaults is None:
         _write_note(
             "note: these manifests are for a new network. For a running one, set its `platform.version` and "
-            f"`defaults` ({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it)."
+            "`defaults` (docs/upgrade.md)."
         )
 
 
