@@ -20,6 +20,8 @@ SIZES = {
 
 @pytest.mark.parametrize("name", SIZES)
 def test_a_row_has_the_limit_in_the_code(name):
-    section = (ROOT / "docs/reference/settings.md").read_text("utf-8").partition("# File sizes\n")[2].partition("\n#")[0]
+    section = (
+        (ROOT / "docs/reference/settings.md").read_text("utf-8").partition("# File sizes\n")[2].partition("\n#")[0]
+    )
     (row,) = (line for line in section.splitlines() if line.startswith("|") and name in line)
     assert f"| {SIZES[name]}" in row

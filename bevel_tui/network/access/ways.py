@@ -1,21 +1,18 @@
 """List the ways in which a stranger can read or write a ledger, and the preset lines that close each of them.
 
-Refusals, consents, `status` and `check` all derive from this one list. `ways.toml` says which ways each ledger has.
+Refusals, consents, `status` and `check` all derive from this one list. Each platform states which ways it has.
 A way is *chosen* if the preset says that it is open: with `access`, or, for pods, with ``network_policy: false``.
 """
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cache
 from ipaddress import ip_network
-from pathlib import Path
-from typing import Any
 
 from bevel_tui.network.access.pod_access import admits_unlisted_clients, has_network_policy
 from bevel_tui.network.access.source_ranges import list_configured_ranges
+from bevel_tui.platforms.common.ledger_ways import LedgerWays, WayKind
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import Cluster, Network, Organization
@@ -41,9 +38,9 @@ class WayFix:
 
 @dataclass(frozen=True, slots=True)
 class WayIn:
-    """Something that admits a stranger to one organization's nodes. `kind` is its key in ways.toml."""
+    """Something that admits a stranger to one organization's nodes."""
 
-    kind: str
+    kind: WayKind
     sentence: str
     organization: Organization
     fix: WayFix
@@ -57,12 +54,12 @@ def list_ways_in(network: Network, existing_ranges: GatewayRanges | None = None)
     """
     if existing_ranges is None:
         existing_ranges = {cluster.name: network.exposure.source_ranges for cluster in network.clusters}
-    facts = read_ledger_ways(network)
+    sentences = read_ledger_ways(network).sentences
     ways = []
     for organization in network.organizations:
         for kind, fix in _list_openings(network, organization, existing_ranges):
-            if kind in facts:
-                ways.append(WayIn(kind, facts[kind], organization, fix, _is_chosen(network, organization, kind)))
+            if kind in sentences:
+                ways.append(WayIn(kind, sentences[kind], organization, fix, _is_chosen(network, organization, kind)))
     return ways
 
 
@@ -132,14 +129,9 @@ def is_open_to_pods(network: Network, organization: Organization) -> bool:
     return network.gateway.type == "none" and admits_unlisted_clients(network, organization.cluster)
 
 
-def read_ledger_ways(network: Network) -> Mapping[str, Any]:
-    """Return the section of ways.toml for a network's ledger."""
-    return _load_table()[network.platform.type]
-
-
-@cache
-def _load_table() -> dict[str, dict[str, Any]]:
-    return tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+def read_ledger_ways(network: Network) -> LedgerWays:
+    """Return the ways that a network's ledger has, whether they are open or not."""
+    return platform(network.platform.type).ways_in
 
 
 def _join_lines(network: Network, ways: Sequence[WayIn]) -> str:
@@ -172,7 +164,7 @@ def _is_chosen(network: Network, organization: Organization, kind: str) -> bool:
 
 def _list_openings(
     network: Network, organization: Organization, existing_ranges: GatewayRanges
-) -> Iterator[tuple[str, WayFix]]:
+) -> Iterator[tuple[WayKind, WayFix]]:
     """Yield the kind of each way that no setting closes, whether or not the ledger has such a way."""
     cluster = network.cluster(organization.cluster)
     has_entrance = network.gateway.type != "none" or platform(network.platform.type).nodes_by_address
@@ -183,7 +175,7 @@ def _list_openings(
             yield "json-rpc", _advise_on_token(network, organization) or restriction
         if not network.platform.has_node_allowlist:
             yield "p2p", _advise_on_allowlist(network) or restriction
-        if organization.name == founder(network).name or not read_ledger_ways(network).get("is_founder_only"):
+        if organization.name == founder(network).name or not read_ledger_ways(network).is_founder_only:
             yield "service", restriction
     is_adopted = organization.state == "existing"
     # bevel-tui cannot tell which policies an adopted organization has, so only its gateway counts

@@ -69,7 +69,7 @@ def _opens_no_more(collision: OptionCollision, earlier: OptionCollision) -> bool
 
 def _list_ended_protections(proposal: PlannedProposal, deployed: list[OptionCollision]) -> Iterator[Effect]:
     """Yield an effect for each variable that turns on a node's own access control, and that the preset drops."""
-    pattern = read_ledger_ways(proposal.network).get("protections")
+    pattern = read_ledger_ways(proposal.network).protections
     if pattern is None or proposal.former_state is None:
         return
     ignored = [each.option for each in deployed if each.rule.is_removed]

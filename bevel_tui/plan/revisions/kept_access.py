@@ -102,7 +102,7 @@ def _is_cause_of_widening(draft: RollbackDraft, change: ChangedField) -> bool:
 
 def _keep_protections(draft: RollbackDraft) -> None:
     """Keep the variables that turn on a node's own access control, and those that configure it."""
-    pattern = read_ledger_ways(draft.today).get("protections")
+    pattern = read_ledger_ways(draft.today).protections
     for cluster, role in draft.list_role_places() if pattern else ():
         today, wanted = draft.get_role(cluster, role)
         switches = [name for name, value in today.env.items() if str(value).lower() != "false"]

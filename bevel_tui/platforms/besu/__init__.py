@@ -8,12 +8,14 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.recovery import DerivedConfigMaps
 from bevel_tui.platforms.common.definition.wizard import VoterCounts, share
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     EXPLORER_MODULES,
     INTEROP_MODULES,
     MODULES,
     NODE_VOLUMES,
+    NODE_WAYS,
     ONLY_IN_NODE_VOLUMES,
     describe_platform,
 )
@@ -98,6 +100,10 @@ PLATFORM = describe_platform(
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",
     namespace_suffix="bes",
+    ways_in=LedgerWays(
+        NODE_WAYS,
+        protections=r"BESU_(PERMISSIONS_\w+|RPC_(HTTP|WS)_AUTHENTICATION|XP2P_TLS|XPKI_BLOCK_CREATION)_ENABLED",
+    ),
     pod_defaults=_POD_DEFAULTS,
     proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
     voter_counts=VoterCounts("validators"),

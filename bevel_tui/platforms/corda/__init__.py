@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.definition.changes import LedgerValue
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.platforms.common.volumes import VolumeSize
@@ -35,6 +36,13 @@ PLATFORM = Platform(
     roles_field="corda",
     roles_description="The organization's nodes in a Corda network (open source or Enterprise).",
     namespace_suffix="ns",
+    ways_in=LedgerWays(
+        {
+            "service": "Anyone who reaches the doorman can register a node, and read the network map.",
+            "pods": "Pods in any namespace can register a node with the doorman.",
+        },
+        is_founder_only=True,
+    ),
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"notaries": 0 if index else 1, "nodes": 1 if index or count == 1 else 0},
     settings_not_asked=("cordapps",),

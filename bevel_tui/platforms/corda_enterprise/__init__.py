@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms import corda
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.corda.settings import CordaEnterprise
 
 PLATFORM = replace(
@@ -19,6 +20,13 @@ PLATFORM = replace(
     maintenance="commercial; needs a licence",
     settings=CordaEnterprise,
     namespace_suffix="ent",
+    ways_in=LedgerWays(
+        {
+            "service": "Anyone who reaches the identity manager can register a node, and read the network map.",
+            "pods": "Pods in any namespace can register a node, and log in to CENM with the passwords of Bevel's charts.",
+        },
+        is_founder_only=True,
+    ),
     main_settings=("images",),
     labels={"cenm_version": "CENM version"},
     only_in_volumes={

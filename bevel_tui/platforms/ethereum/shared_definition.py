@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
+from bevel_tui.platforms.common.ledger_ways import WayKind
 from bevel_tui.platforms.common.naming import ModuleName
 from bevel_tui.platforms.common.platform import ExplorerModuleName, InteropModuleName, Platform
 from bevel_tui.platforms.common.private_stores import PrivateStore
@@ -34,6 +35,11 @@ NODE_VOLUMES = (
     VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
     VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
 )
+NODE_WAYS: Mapping[WayKind, str] = {
+    "json-rpc": "Anyone who reaches a gateway can read the ledger and send transactions over JSON-RPC.",
+    "p2p": "Any node that has the genesis can copy the ledger and send transactions over the p2p ports.",
+    "pods": "Pods in any namespace can connect to the nodes.",
+}
 ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant has"}
 
 

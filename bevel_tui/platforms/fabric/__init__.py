@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, cast
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.recovery import DerivedConfigMaps
 from bevel_tui.platforms.common.definition.wizard import VoterCounts
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
@@ -166,6 +167,9 @@ PLATFORM = Platform(
     derive_role_settings=_derive_role_settings,
     roles_description="The organization's nodes in a Fabric network.",
     namespace_suffix="net",
+    ways_in=LedgerWays(
+        {"passwords": "Anyone who reaches a CA with the passwords of Bevel's charts can enrol as an administrator."}
+    ),
     pod_defaults=POD_DEFAULTS,
     job_images=lambda network: (choose_tools_image(network), choose_ca_image(network)),
     gateway="haproxy",

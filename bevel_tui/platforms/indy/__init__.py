@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from bevel_tui.platforms.common.definition.changes import LedgerValue
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.wizard import share
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import build_consensus
 from bevel_tui.platforms.common.volumes import VolumeSize
@@ -38,6 +39,12 @@ PLATFORM = Platform(
     roles_field="indy",
     roles_description="The organization's identities and nodes in an Indy network.",
     namespace_suffix="ns",
+    ways_in=LedgerWays(
+        {
+            "service": "Anyone who reaches a node's client port can read the ledger.",
+            "pods": "Pods in any namespace can read the ledger.",
+        }
+    ),
     job_images=_list_job_images,
     nodes_by_address=True,
     ledger_values=(

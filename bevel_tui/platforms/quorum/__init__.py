@@ -8,12 +8,14 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     EXPLORER_MODULES,
     INTEROP_MODULES,
     MODULES,
     NODE_VOLUMES,
+    NODE_WAYS,
     ONLY_IN_NODE_VOLUMES,
     describe_platform,
 )
@@ -63,6 +65,7 @@ PLATFORM = describe_platform(
     roles_field="quorum",
     roles_description="The organization's nodes in a GoQuorum network.",
     namespace_suffix="quo",
+    ways_in=LedgerWays(NODE_WAYS),
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
     only_in_volumes={"quorum-node": ONLY_IN_NODE_VOLUMES},

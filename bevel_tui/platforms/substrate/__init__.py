@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.wizard import share
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
@@ -38,6 +39,9 @@ PLATFORM = Platform(
     roles_field="substrate",
     roles_description="The organization's nodes in a Substrate network.",
     namespace_suffix="subs",
+    ways_in=LedgerWays(
+        {"pods": "Pods in any namespace can call the nodes' JSON-RPC methods, including the unsafe ones."}
+    ),
     storage_alias="substrate-storage",
     list_services=lambda network, nodes: [
         build_consensus(nodes, "validator", count_needed_validators),

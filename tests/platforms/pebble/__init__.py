@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.pebble.settings import Pebble, PebbleRoles
 
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.platform import Platform
 
 PLATFORM = Platform(
@@ -19,6 +20,7 @@ PLATFORM = Platform(
     roles_field="pebble",
     roles_description="Its nodes, in a Pebble network.",
     namespace_suffix="peb",
+    ways_in=LedgerWays({"pods": "Pods in any namespace can connect to the nodes."}),
     proposed_nodes=lambda index, count: {"nodes": 1},
     modules={
         "names": "bevel_tui.platforms.pebble.names",

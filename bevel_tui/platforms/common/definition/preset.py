@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol, cast
 
+from bevel_tui.platforms.common.ledger_ways import LedgerWays
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once, import_optional
 from bevel_tui.records.fields import Model
 from bevel_tui.records.gateways.facts import GATEWAYS
@@ -45,6 +46,8 @@ class PresetMembers(PlatformNaming):
     roles_field: str
     """The name of the organization field that holds its `roles`."""
     roles_description: str
+    ways_in: LedgerWays
+    """Required, so that no ledger counts as closed just because nobody has listed its ways."""
     subjects: bool = False
     """Whether certificates contain the X.509 subject of their organization."""
     gateway: str = "ambassador"
