@@ -161,6 +161,7 @@ def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform
 
 async def refuse_addition_to_another_operators_fork(operator):
     """Beta's only node agrees with itself. Only alpha's validators show that it is on another branch."""
+    operator.write_preset(operator.preset | {"access": "public"}, "beta can call alpha's nodes without their token")
     await assert_succeeds(operator.deploy())
     validators, members = (find_nodes(operator.world, role) for role in ("validator", "member"))
     archives = [node.save() for node in validators]
