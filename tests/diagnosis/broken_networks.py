@@ -306,8 +306,9 @@ MANUAL_FAULTS: tuple[ManualFault, ...] = (
     ManualFault(
         "helm-timed-out",
         _WAITS.format("helm -n supplychain-net rollback orderer3 1 --wait --timeout 1s"),
-        r"orderer3 has failed",
+        r"orderer3 has a revision that bevel-tui did not deploy",
         "statefulset/fabric-orderernode-orderer3",
+        typed="HELM-FAILED",
     ),
     ManualFault(
         "helm-killed",
@@ -416,7 +417,9 @@ MANUAL_FAULTS: tuple[ManualFault, ...] = (
 def network(defaults: int = 2024) -> Network:
     """The network in which the faults are made. Today's defaults prevent two of them: the pods pass `restricted`, and
     the network's own policy admits what `only-ours` leaves out."""
-    return api.load(PRESET).model_copy(update={"defaults": defaults})
+    preset = api.load(PRESET)
+    pods = preset.pods.model_copy(update={"network_policy": defaults >= 2026})
+    return preset.model_copy(update={"defaults": defaults, "pods": pods})
 
 
 class RepairResult(NamedTuple):

@@ -22,6 +22,7 @@ from bevel_tui.kubernetes_objects.changed_objects import (
     CREATED,
     DELETED,
     REFORMATTED,
+    RELEASE,
     WORKLOADS,
     describe_field,
     describe_fields,
@@ -69,6 +70,8 @@ def report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> FindingDr
     clause = describe_change(change, snapshot.now)
     if change.fields == (CREATED,):
         problem = f"{name_object(change)} is not part of any release"
+    elif change.kind == RELEASE:
+        problem = f"{name_object(change)} has a revision that bevel-tui did not deploy"
     else:
         problem = f"{name_object(change)} differs from release {change.release}"
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
