@@ -274,7 +274,8 @@ async def test_failed_cluster_does_not_stop_the_other(testbed: FaultTestbed, mon
     def when(event: Any) -> Awaitable[None] | None:
         return west.stop() if event.type == "step-finished" and event.step == "west/gateway" else None
 
-    events = await testbed.deploy(when=when)
+    network = testbed.network.model_copy(update={"access": "public"})  # an allowlist would need west's nodes
+    events = await testbed.deploy(network=network, when=when)
     done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
     assert {"east/supplychain-bes/member-supplychain-1", "east/check"} <= done
     assert "west/carrier-bes/genesis" not in done
@@ -285,7 +286,7 @@ async def test_failed_cluster_does_not_stop_the_other(testbed: FaultTestbed, mon
         await client.delete(
             ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{testbed.network.name}", "bevel-tui")
         )
-    assert read_outcome(await testbed.deploy())[0] == 0
+    assert read_outcome(await testbed.deploy(network=network))[0] == 0
 
 
 @two_clusters
