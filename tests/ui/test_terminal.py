@@ -65,7 +65,7 @@ def start_to_review(screen: Terminal) -> None:
 def break_and_repair(screen: Terminal) -> None:
     """What the screen of a finished rehearsal offers to practise."""
     screen.keys("X")
-    screen.wait("Dashboard", "Service besu-node-validator-carrier-2 is missing")
+    screen.wait("Dashboard", "besu-node-validator-carrier-2 is missing")
     screen.keys("1", "Enter")
     screen.wait("Finding", "HELM-GONE", "a Actions")
     screen.keys("a")
