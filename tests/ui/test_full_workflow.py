@@ -258,7 +258,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
         finished = [event for event in events if event.type == "step-finished" and event.kind in ("address", "dns")]
         assert {event.outcome for event in finished} == {"ok"}
 
-        app, _ = build_wizard(WizardOptions(kubeconfig, speed=SPEED))
+        app, setup = build_wizard(WizardOptions(kubeconfig, speed=SPEED))
         async with run_app(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
             ann = Operator(app, pilot)
             await ann.wait_for_text("Your networks", network.name)
@@ -292,8 +292,9 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.waits_for_task()
             await ann.press_keys("escape")
             await ann.expect_screen("restored", "reinstall in west")
+            # The review asks for confirmation only until it knows that the clusters are simulated.
+            await ann.until(lambda: setup.is_simulated, "the survey")
             await ann.steps("ctrl+n")
-            await press_yes(ann.pilot)
             await ann.waits_for_run(2)
             restored = await west.get(keys)
             assert restored["data"] == lost["data"] and restored["metadata"]["uid"] != lost["metadata"]["uid"]
