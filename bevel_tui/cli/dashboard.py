@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.actions import Action
     from bevel_tui.records.checks import CheckResult
-    from bevel_tui.records.effects import ShownEffects
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.wizard.session import Setup
 
@@ -115,14 +114,16 @@ def build_screen(
     from bevel_tui.cli.common.network_screens import create_setup
     from bevel_tui.cli.connect import describe_outdated_nodes, write_files
     from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_plan
+    from bevel_tui.records.effects import ShownEffects
     from bevel_tui.text.display.text_width import wrap
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-    from bevel_tui.ui.dashboard.preview_dialog import draw_changes
     from bevel_tui.ui.dashboard.snapshot_source import RepairPreview, SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
+    from bevel_tui.views.dashboard.change_previews import draw_changes, draw_repair
     from bevel_tui.views.review.change_list import is_blocked
+    from bevel_tui.views.review.effects import list_needed_names
 
     if setup is None:
         setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)
@@ -148,9 +149,15 @@ def build_screen(
             failure = f"Cannot preview the changes: {error.message}"
         # Another fault would fail the run's checks, and the run would then block that fault's repair.
         skips_checks = source.leaves_other_causes(action)
-        start = partial(retry, action, shown=result.shown if result else None, check=not skips_checks)
-        draw = partial(draw_changes, name, result) if result else lambda canvas: wrap(canvas, failure, hang=0)
-        return RepairPreview(draw, skips_checks, start, is_blocked=result is not None and is_blocked(result))
+        # Without a preview, the user has seen no effect, so the run must stop if it has any.
+        start = partial(retry, action, shown=result.shown if result else ShownEffects(), check=not skips_checks)
+        if result is None:
+            return RepairPreview(lambda canvas: wrap(canvas, failure, hang=0), skips_checks, start)
+        draw = partial(draw_changes, name, result)
+        if action.kind == "repair" and name in source.situations:
+            explanation = source.situations[name].explanation
+            draw = partial(draw_repair, name, result, explanation, source.list_repaired_causes(action))
+        return RepairPreview(draw, skips_checks, start, is_blocked(result) or bool(list_needed_names(result)))
 
     def watch(network: Network) -> DashboardScreen:
         # Suggested commands must not select the network of the command line, which may be another one.

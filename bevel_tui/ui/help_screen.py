@@ -19,6 +19,7 @@ from textual.widgets import Static
 from bevel_tui.records.key_bindings import NO_KEY
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, measure, wrap
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.views.board.layout import draw_legend
@@ -31,11 +32,11 @@ _KEYS = (("n", "Show keymap names"), ("escape", "Close"))
 
 #: The groups in display order, each with its binding IDs or ID prefixes. The empty title is the screen's own group.
 _GROUPS: dict[str, str] = {
+    "Go to": "dashboard.findings dashboard.tab-checks dashboard.timeline dashboard.places dashboard.nodes",
     "Selected row": "dashboard.open dashboard.yaml dashboard.events dashboard.logs dashboard.act dashboard.copy "
     "dashboard.object dashboard.root",
     "": "",
     "Network": "network dashboard.manage dashboard.ledger dashboard.connect dashboard.adopt",
-    "Go to": "dashboard.findings dashboard.tab-checks dashboard.timeline dashboard.places dashboard.nodes",
     "Tabs": "panel review.document review.plan review.needs review.command review.changes",
     "Wizard": "wizard",
     "Logs": "logs dashboard.previous",
@@ -67,7 +68,7 @@ def group_keys(screen: Screen[None]) -> dict[str, list[KeyRow]]:
     for bindings in by_action.values():
         first = bindings[0]
         name = str(bindings[0].id)
-        keys = " ".join(screen.app.get_key_display(binding) for binding in bindings[:3])
+        keys = join_names((screen.app.get_key_display(binding) for binding in bindings[:3]), "or")
         names = ", ".join(dict.fromkeys(str(binding.id) for binding in bindings))
         title = _TITLES.get(name) or _TITLES.get(name.partition(".")[0], "")
         groups[title].append(KeyRow(keys, first.tooltip or first.description, names))

@@ -106,5 +106,5 @@ async def test_without_colour_no_page_or_dialog_of_the_dashboard_is_painted(monk
 async def test_help_groups_the_keys_by_panel():
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         groups = group_keys(pilot.app.screen)
-    assert [row.keys for row in groups["Go to"]] == ["1", "2", "3", "H 4", "5"]
-    assert (next(iter(groups)), list(groups)[-1]) == ("Selected row", "Everywhere")
+    assert [row.keys for row in groups["Go to"]] == ["1", "2", "3", "H or 4", "5"]
+    assert (next(iter(groups)), list(groups)[-1]) == ("Go to", "Everywhere")

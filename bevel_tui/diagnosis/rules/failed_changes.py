@@ -83,7 +83,7 @@ def _report_change(
         remedy,
         evidence=(f"revision {change.revision}: {each}" for each in change.changes),
         severity="error" if any(each.severity == "error" for each in symptoms) else "warning",
-        facts=Facts(network=network.name, names_node=True),
+        facts=Facts(network=network.name, names_node=True, failed_change=sentence),
     )
 
 

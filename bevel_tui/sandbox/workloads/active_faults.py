@@ -104,7 +104,7 @@ class ActiveFaults:
     def at(self, stage: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
         """Return the fault effect that applies to an object at `stage`, if any.
 
-        For pulls, the target can also match `image`.
+        For pulls and running containers, the target can also match `image`.
         """
         for effect, target in self.active.values():
             if effect.at == stage and (

@@ -330,7 +330,7 @@ class ContainerRun:
         for them applies to its first container instead. The first container of a known chart also fails if network
         policies block DNS.
         """
-        effect = self.world.active_faults.at("run", self.site.name, self.pod.pod)
+        effect = self.world.active_faults.at("run", self.site.name, self.pod.pod, self.spec.get("image", ""))
         is_shortage = effect is not None and (effect.fills or effect.reason == "OOMKilled")
         if is_shortage and self is not self.pod.main[0]:  # sidecars have their own limits, and store no data
             return None

@@ -8,6 +8,7 @@ from textual import on
 from textual.app import ComposeResult
 from textual.binding import BindingType
 
+from bevel_tui.plan.revisions.rollback_preset import choose_default
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.revisions import Revision, has_unfinished_change
@@ -28,11 +29,15 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.views.board.fix_lines import draw_key
-from bevel_tui.views.dashboard.changes import ChangeEntry, describe_last_incident
+from bevel_tui.views.dashboard.cause_lines import describe_failure
+from bevel_tui.views.dashboard.changes import ChangeEntry
+from bevel_tui.views.dashboard.incident_lines import draw_last_incident
 from bevel_tui.views.dashboard.revision_entries import describe_revision, draw_revision
 from bevel_tui.views.dashboard.state_lines import draw_rule
 from bevel_tui.views.situation.chains import get_subject
 from bevel_tui.views.snapshots.objects import ScreenSubject
+
+_MAX_ROW_LINES = 3
 
 
 class HistoryScreen(SourceScreen):
@@ -52,7 +57,9 @@ class HistoryScreen(SourceScreen):
         self._changing: set[str] | None = None
 
     def body(self) -> ComposeResult:
-        yield with_help(RowTable(id="change-table", sortable=True), "Press Enter to open the item that changed.")
+        table = RowTable(id="change-table", sortable=True)
+        table.max_row_lines = _MAX_ROW_LINES
+        yield with_help(table, "Press Enter to open the item that changed.")
         yield ClickableLines(id="about-change")
 
     @property
@@ -104,7 +111,7 @@ class HistoryScreen(SourceScreen):
     def _fill_table(self) -> None:
         events = reversed(self.source.list_history())
         self._entries = {
-            f"{name}/{revision.number}": describe_revision(name, revision)
+            f"{name}/{revision.number}": describe_revision(name, revision, is_current=revision is revisions[-1])
             for name, revisions in self._revisions.items()
             for revision in revisions
         }
@@ -137,19 +144,31 @@ class HistoryScreen(SourceScreen):
         lines = [draw_rule(f"{title[0].upper()}{title[1:]}", canvas), *self._draw_entry(entry, canvas)]
         entries = [ClickableLine(line) for line in lines]
         if rollback := self._find_rollback():
-            label = "Roll back the failed change" if rollback[1] is None else f"Roll back to revision {rollback[1]}"
+            label = f"Roll back to {self._name_target(*rollback)}"
             key = canvas.fit(*draw_key(self.get_key_label("act"), label))
             entries += (ClickableLine(line, self.action_act) for line in ((), key))
-        notes = (*map(describe_last_incident, self.source.situations.values()), *self._read_errors)
-        entries += (
-            ClickableLine(line) for note in notes if note for line in ((), *wrap(canvas, (note, "dim"), hang=0))
-        )
+        is_about_revision = entry is not None and entry.revision is not None
+        for situation in self.source.situations.values():
+            if summary := [ClickableLine(line) for line in draw_last_incident(situation, canvas)]:
+                gap = ClickableLine(())
+                entries = [*entries, gap, *summary] if is_about_revision or rollback else [*summary, gap, *entries]
+        for error in self._read_errors:
+            entries += map(ClickableLine, ((), *wrap(canvas, (error, "dim"), hang=0)))
         box.show_entries(entries, self.query_one(Table).selected_key)
 
+    def _name_target(self, network: str, number: int | None) -> str:
+        revisions = self._revisions.get(network, ())
+        if number is None and has_unfinished_change(revisions):
+            number = choose_default(network, revisions).number
+        return "the last successful revision" if number is None else f"revision {number}"
+
     def _draw_entry(self, entry: ChangeEntry | None, canvas: Canvas) -> list[Line]:
-        if entry is not None and entry.revision is not None:
-            return draw_revision(entry.revision, canvas)
-        return wrap(canvas, entry.text if entry else "Nothing has changed since you opened the dashboard.", hang=0)
+        if entry is None or entry.revision is None:
+            return wrap(canvas, entry.text if entry else "Nothing has changed since you opened the dashboard.", hang=0)
+        network = entry.about.name
+        is_current = entry.revision in self._revisions[network][-1:]
+        roots = [root for root in self.source.diagnosis.roots if is_current and root.facts.network == network]
+        return draw_revision(entry.revision, describe_failure(roots), canvas)
 
     def _find_rollback(self) -> tuple[str, int | None] | None:
         """Return the network and the revision that the selected row can roll back to. None stands for the default one."""

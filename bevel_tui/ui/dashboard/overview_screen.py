@@ -12,7 +12,7 @@ from typing import ClassVar
 
 from textual import events, on
 from textual.app import ComposeResult
-from textual.binding import Binding, BindingType
+from textual.binding import ActiveBinding, Binding, BindingType
 from textual.widgets import Input
 
 from bevel_tui.records.findings import Finding
@@ -188,7 +188,7 @@ class DashboardScreen(NetworkScreen):
             menu_key = self.get_key_label("menu") if name == self.cursor.network else ""
             verdicts[name] = date_verdict(board.verdict, source.situations[name], source.now, menu_key=menu_key)
         if len(verdicts) == 1:
-            lines = draw_verdict(verdicts[self.cursor.network], canvas)
+            lines = [*draw_verdict(verdicts[self.cursor.network], canvas), *self._draw_repair_outcome(canvas)]
             return [ClickableLine(line) for line in (*lines, ())[: max(2, len(lines))]]
         entries = []
         for name, verdict in verdicts.items():
@@ -198,7 +198,18 @@ class DashboardScreen(NetworkScreen):
         room = max(2, self.app.size.height // 6)
         top = max(0, list(verdicts).index(self.cursor.network) + 1 - room) if verdicts else 0
         more = f"  and {len(entries) - room} more, with the arrow keys" if len(entries) > room else ""
-        return [*entries[top : top + room], ClickableLine(((more, "dim"),))]
+        outcome = map(ClickableLine, self._draw_repair_outcome(canvas))
+        return [*entries[top : top + room], ClickableLine(((more, "dim"),)), *outcome]
+
+    def _draw_repair_outcome(self, canvas: Canvas) -> list[Line]:
+        source = self.source
+        outcome = source.repair_outcome
+        if outcome is None or source.is_repair_running or self._find_own_run() is not None:
+            return []
+        is_healthy = all(state.name == "running" for state in source.states.values())
+        if outcome.state == "ok" and is_healthy and not source.list_chains():
+            outcome = outcome._replace(sentence=f"{outcome.sentence} Nothing is left to repair.")
+        return [draw_outcome(outcome, canvas)]
 
     def _find_own_run(self) -> Session | None:
         """Return this terminal's unfinished run while a network is being changed. After a failure, it waits for the user."""
@@ -212,10 +223,8 @@ class DashboardScreen(NetworkScreen):
         if self._find_own_run() is not None:
             key = (f"{self.get_key_label('act')} Show the run", "cyan")
             lines.append(canvas.fit("Your run has not finished, and may be waiting for you.  ", key))
-        elif source.repair_outcome is not None and not source.is_repair_running:
-            lines.append(draw_outcome(source.repair_outcome, canvas))
         # An incident has the manual changes in its causes, and the list lags behind a repair.
-        elif source.snapshot is not None and source.has_nodes and not source.has_incident:
+        elif source.snapshot is not None and source.has_nodes and not (source.has_incident or source.repair_outcome):
             lines += draw_notes(source.snapshot, source.diagnosis, canvas)
         if source.snapshot is not None and (situation := source.situations.get(self.cursor.network)):
             lines += draw_open_work(source.snapshot, situation, source.now, canvas)
@@ -272,6 +281,8 @@ class DashboardScreen(NetworkScreen):
                 self.app.push_screen(WatchedReachability(self, self._tools))
         elif name in _PAGES:
             self.app.push_screen(NodesScreen(self.source) if name == "nodes" else HistoryScreen(self.source))
+        elif name == "causes" and not self.cursor.causes:
+            self.notify("There are no causes or warnings.")
         else:
             clusters = [topic for topic in self.cursor.topics if topic.column == CLUSTER]
             self.cursor.select_next(self.cursor.causes if name == "causes" else clusters)
@@ -329,10 +340,17 @@ class DashboardScreen(NetworkScreen):
         elif place is not None:
             self.app.push_screen(OrganizationScreen(self.source, place))
 
+    @property
+    def active_bindings(self) -> dict[str, ActiveBinding]:
+        """The keys for the footer and the help. Without any causes, only the help lists their key."""
+        bindings = super().active_bindings
+        for key, active in bindings.items():
+            if active.binding.id == "dashboard.findings" and not self.cursor.causes:
+                bindings[key] = active._replace(binding=replace(active.binding, show=False))
+        return bindings
+
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Enable the keys that apply to the selected topic."""
-        if action == "go_to" and parameters == ("causes",):
-            return bool(self.cursor.causes)
         if action not in ("act", "inspect", "copy"):
             return super().check_action(action, parameters)
         if not self.is_mounted:

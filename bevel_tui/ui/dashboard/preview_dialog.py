@@ -3,23 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from textual.widgets import Static
 
-from bevel_tui.plan.decide.effects.lost_changes import VALUE_OVERWRITTEN
-from bevel_tui.records.remedy import Remedy
 from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas, command, wrap
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, Dialog, DialogButton, link_keys, show_dialog
-from bevel_tui.views.review.change_list import draw_preview
 
 if TYPE_CHECKING:
     from textual.app import App
-
-    from bevel_tui.operations.deploy.plan_diff import Preview
 
 DrawLines = Callable[[Canvas], Sequence[Line]]
 
@@ -28,7 +22,6 @@ _MAX_WIDTH = 118
 _FRAME_WIDTH = 5
 #: The lines that the border takes, and the two buttons with the gap above them
 _FRAME_HEIGHT = 5
-_KEEPING = "To keep a manual change, put it in the preset or in its ignore_drift."
 
 
 class PreviewDialog(Dialog):
@@ -55,14 +48,6 @@ class PreviewDialog(Dialog):
 def confirm_preview(app: App[int], title: str, draw: DrawLines, yes: DialogButton | None) -> None:
     """Show a `PreviewDialog`, and run the callback of `yes` if the user chooses it. A refused run has no `yes`."""
     show_dialog(app, PreviewDialog(title, draw, yes), lambda answer: answer.then())
-
-
-def draw_changes(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
-    """Draw the command's preview with all of its effects, but say only once how to keep a manual change."""
-    advised = [one for one in preview.effects if one.code == VALUE_OVERWRITTEN and one.postscript]
-    effects = tuple(replace(one, postscript=Remedy()) if one in advised else one for one in preview.effects)
-    lines = draw_preview(network, replace(preview, effects=effects), canvas)
-    return [*lines, *wrap(canvas, "    ", (_KEEPING, "dim"), hang=4)] if advised else lines
 
 
 def draw_command(heading: str, text: str, canvas: Canvas) -> list[Line]:

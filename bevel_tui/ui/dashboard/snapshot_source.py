@@ -260,6 +260,12 @@ class SnapshotSource:
             return not all(any(is_fix(action, root) for root in cause.roots) for cause in causes)
         return len(causes) > 1
 
+    def list_repaired_causes(self, action: Action) -> list[int]:
+        """Return the board's numbers of the causes that an action repairs in full."""
+        situation = self.situations.get(action.network or "")
+        faults = enumerate(situation.explanation.faults if situation else (), start=1)
+        return [number for number, fault in faults if all(is_fix(action, root) for root in fault.roots)]
+
     def list_chains(self) -> list[tuple[Situation | None, CausalChain]]:
         """Return each chain with its network's situation: outages first, then other causes, then warnings."""
         if self.snapshot is not None and not self.situations:
@@ -379,9 +385,9 @@ class SnapshotSource:
         self.repair_outcome = outcome
         if previous is None or previous.state != outcome.state:
             self._repair_expires = now + (_SUCCESS_LIFETIME if outcome.state == "ok" else _REPAIR_LIFETIME)
-            subject = objects.ScreenSubject(
-                self._repair.cluster, "Ledger", self._repair.namespace, self._repair.subject
-            )
+            is_whole_network = self._repair.subject == self._repair.network
+            cluster = "" if is_whole_network else self._repair.cluster
+            subject = objects.ScreenSubject(cluster, "Ledger", self._repair.namespace, self._repair.subject)
             if outcome.state != "waiting":
                 self._history.entries.append(ChangeEntry(subject, outcome.state, outcome.sentence, now))
         elif now > self._repair_expires or (self._repair.error and self._repair.targets and not self.diagnosis.roots):

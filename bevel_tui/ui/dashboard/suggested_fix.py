@@ -102,7 +102,7 @@ def _suggest_action(source: SnapshotSource, topic: BoardTopic, group: Sequence[F
         return "test_paths", "Test the connections from a pod in each cluster"
     verb = find_managed_verb(finding) if source.manage is not None else ""
     if verb == "rollback":
-        return "act", "Roll back the failed change"
+        return "act", "Roll back to the last successful revision"
     if verb:
         return "act", verb.capitalize()
     fixes = list_common_fixes(source, group)

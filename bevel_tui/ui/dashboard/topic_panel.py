@@ -97,7 +97,8 @@ class TopicPanel(Horizontal):
     def _describe_position(self, topic: BoardTopic, siblings: Sequence[BoardTopic]) -> list[str]:
         notes = [describe_check_ages(self._source)] if topic.column in (GATEWAY, DNS, LINKS) else []
         if len(siblings) > 1:
-            notes.append(f"{siblings.index(topic) + 1} of {len(siblings)}  {get_key(self, 'next_in_cell')} Next")
+            noun = "node" if all(sibling.node for sibling in siblings) else "item"
+            notes.append(f"{noun} {siblings.index(topic) + 1} of {len(siblings)}  {get_key(self, 'next_in_cell')} Next")
         return notes
 
     def _draw_heading(self, title: str, notes: Sequence[str], action: str, canvas: Canvas) -> ClickableLine:

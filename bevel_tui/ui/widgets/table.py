@@ -19,8 +19,9 @@ from textual.content import Content
 from textual.strip import Strip
 from textual.widgets import DataTable
 
-from bevel_tui.text.display.state_labels import clean, glyph, style, word
+from bevel_tui.text.display.state_labels import clean, glyph, strip_styles, style, word
 from bevel_tui.text.display.text_filter import is_match
+from bevel_tui.text.display.text_width import Canvas, wrap_briefly
 from bevel_tui.ui.textual_internals import clear_table_caches
 
 #: A row's key and cells. The row with key `a/b` is a child of the row with key `a`.
@@ -58,6 +59,8 @@ class Table(DataTable[Text]):
         self.border_title = title or None
         self.add_columns(*map(plain_cell, columns))
         self.pattern = ""
+        #: How many lines the last column of a row may wrap into
+        self.max_row_lines = 1
         self.refill: Callable[[], None] | None = None
         self._sortable = sortable
         self._sorted_column: int | None = None
@@ -128,8 +131,12 @@ class Table(DataTable[Text]):
         self._room = self._measure_room()
         table = [[column.label for column in columns], *(cells for _, cells in rows)]
         widths = _fit_columns(table, self._room)
-        rows = [(key, tuple(map(_truncate_cell, cells, widths))) for key, cells in rows]
-        has_same_keys = [row.key.value for row in self.ordered_rows] == [key for key, _ in rows]
+        rows = [
+            (key, (*map(_truncate_cell, cells[:-1], widths), _wrap_cell(cells[-1], widths[-1], self.max_row_lines)))
+            for key, cells in rows
+        ]
+        shown = [(row.key.value, row.height) for row in self.ordered_rows]
+        has_same_keys = shown == [(key, self._count_lines(cells)) for key, cells in rows]
         if has_same_keys and widths == [column.width for column in columns]:
             self._update_cells(rows)
             return
@@ -137,6 +144,9 @@ class Table(DataTable[Text]):
             column.auto_width = False
             column.width = width
         self._replace_rows(rows)
+
+    def _count_lines(self, cells: Sequence[Text]) -> int:
+        return min(self.max_row_lines, cells[-1].plain.count("\n") + 1)
 
     def _update_cells(self, rows: Sequence[Row]) -> None:
         for number, (key, cells) in enumerate(rows):
@@ -151,7 +161,7 @@ class Table(DataTable[Text]):
         top = self.scroll_offset.y
         self.clear()
         for key, cells in rows:
-            self.add_row(*cells, key=key)
+            self.add_row(*cells, key=key, height=self._count_lines(cells))
         keys = [key for key, _ in rows]
         if cursor_row > 0 and keys:
             self.move_cursor(row=keys.index(current) if current in keys else cursor_row, scroll=False)
@@ -218,6 +228,13 @@ def _truncate_cell(cell: Text, width: int) -> Text:
         cell = cell.copy()
         cell.truncate(width, overflow="ellipsis")
     return cell
+
+
+def _wrap_cell(cell: Text, width: int, max_lines: int) -> Text:
+    if max_lines == 1 or cell.cell_len <= width:
+        return _truncate_cell(cell, width)
+    lines = wrap_briefly(Canvas(width, max_lines), cell.plain, hang=0)
+    return Text("\n".join(map(strip_styles, lines)), cell.style, no_wrap=True)
 
 
 def _keep_matching(rows: tuple[Row, ...], pattern: str) -> tuple[Row, ...]:

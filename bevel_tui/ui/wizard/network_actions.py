@@ -334,24 +334,6 @@ class NetworkActions:
             return
         await self._confirm_deployment(deployed, verb, options, text, confirms_notes=confirms_notes)
 
-    def rollback(self) -> None:
-        """Ask for confirmation, then undo the last change, as `bevel-tui rollback` does."""
-        self._start(self._confirm_rollback)
-
-    async def _confirm_rollback(self) -> None:
-        options = self._setup.make_options()
-        rollback = await api.prepare_rollback(self._network, None, options)
-        number = rollback.revision.number
-        lines = (
-            f"The network goes back to revision {number}. Your preset file is not changed.",
-            *(clean(str(setting)) for setting in rollback.kept),
-            "",
-            f"Equivalent command: {self._build_command('rollback', str(number))}",
-        )
-        await self._confirm_deployment(
-            rollback.network, "Roll back", replace(options, restores=number), "\n".join(lines)
-        )
-
     async def _confirm_deployment(
         self, deployed: Network, verb: str, options: RunOptions, text: str, *, confirms_notes: bool = True
     ) -> None:

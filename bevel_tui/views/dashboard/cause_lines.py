@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.summary import describe_next_failure
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_briefly, wrap_fact
@@ -61,12 +62,25 @@ def _draw_cause(topic: BoardTopic, is_selected: bool, canvas: Canvas) -> list[Li
     sign, kind = draw_mark(_MARKS[link.state]) if link.state in _MARKS else (glyph(link.state), style(link.state))
     cursor = ("> " if is_selected else "  ", "cyan")
     label = (f"{sign} {topic.number or ''}".ljust(len(_MARGIN) - 2), kind)
-    sentence = f"{_state_cause(topic.chain)} {link.change if is_selected else ''}".rstrip()
-    room = Canvas(canvas.width, _SELECTED_LINES) if is_selected else canvas
-    return wrap_briefly(room, cursor, label, (sentence, "bold" if is_selected else ""), hang=len(_MARGIN))
+    sentence = f"{state_cause(topic.chain)} {link.change if is_selected else ''}".rstrip()
+    hang = len(_MARGIN)
+    if not is_selected:
+        return wrap_briefly(canvas, cursor, label, sentence, hang=hang)
+    failure = describe_failure(topic.chain.roots)
+    if not failure or not sentence.endswith(failure):
+        return wrap_briefly(Canvas(canvas.width, _SELECTED_LINES), cursor, label, (sentence, "bold"), hang=hang)
+    half = Canvas(canvas.width, _SELECTED_LINES // 2)
+    lines = wrap_briefly(half, cursor, label, (sentence.removesuffix(failure).rstrip(), "bold"), hang=hang)
+    return lines + wrap_briefly(Canvas(canvas.width, _SELECTED_LINES - len(lines)), _MARGIN, failure, hang=hang)
 
 
-def _state_cause(chain: CausalChain) -> str:
+def describe_failure(roots: Sequence[Finding]) -> str:
+    """Return why the failed change among these findings has failed, or "" if there is none or that is unknown."""
+    failures = (root for root in roots if root.facts.failed_change)
+    return next((root.cause.removeprefix(root.facts.failed_change).strip() for root in failures), "")
+
+
+def state_cause(chain: CausalChain) -> str:
     """Begin with the node's name, because a sentence about one of its objects could be about any organization."""
     link = chain.links[0]
     if chain.cause is None or len(chain.roots) > 1:

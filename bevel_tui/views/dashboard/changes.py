@@ -16,7 +16,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.revisions import Revision
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.display.time_formats import format_moment, format_period
+from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.views.situation.chains import describe_manual_change
 from bevel_tui.views.situation.model import MarkedNode, Situation
 from bevel_tui.views.situation.periods import convert_time
@@ -152,16 +152,6 @@ class ChangeHistory:
                 yield ChangeEntry(node.workload, "failed", f"{node.name} is down ({node.condition.words}).")
             if _has_restarted(node, earlier.get(node.name, node)):
                 yield ChangeEntry(node.workload, "warning", f"{node.name} restarted ({node.restarts} in total).")
-
-
-def describe_last_incident(situation: Situation) -> str:
-    """Summarize a network's latest incident once it is over, or return ""."""
-    incident = situation.last_incident
-    if incident is None or situation.onset:
-        return ""
-    length = format_period(incident.end - incident.onset.time, is_exact=incident.onset.is_exact)
-    text = f"The last incident of {situation.network} ended at {format_moment(incident.end, situation.taken)}"
-    return f"{text}, after {length}." + (f" Cause at the time: {incident.cause}" if incident.cause else "")
 
 
 def _has_restarted(node: MarkedNode, earlier: MarkedNode) -> bool:

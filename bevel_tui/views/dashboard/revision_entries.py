@@ -20,19 +20,21 @@ _OUTCOMES: Mapping[RevisionOutcome, tuple[str, str]] = {
 }
 
 
-def describe_revision(network: str, revision: Revision) -> ChangeEntry:
+def describe_revision(network: str, revision: Revision, *, is_current: bool) -> ChangeEntry:
     """Return the entry for a revision. Its time is 0 if that is unknown."""
     text = "; ".join(revision.changes) or ("First deployment" if revision.number == 1 else "The history begins")
     if revision.restores is not None:
         text = f"Rollback to {revision.restores}: {text}"
+    if is_current:
+        text = f"(current) {text}"
     subject = ScreenSubject("", "Ledger", None, network)
     return ChangeEntry(subject, _OUTCOMES[revision.outcome][0], text, revision.time or 0.0, revision)
 
 
-def draw_revision(revision: Revision, canvas: Canvas) -> list[Line]:
-    """Draw who deployed a revision, how that ended, and what it changed."""
+def draw_revision(revision: Revision, failure: str, canvas: Canvas) -> list[Line]:
+    """Draw who deployed a revision, how that ended, and what it changed. `failure` is the reason, if it is known."""
     user = f"Deployed by {revision.user}. " if revision.user else ""
-    lines = wrap(canvas, f"{user}{_OUTCOMES[revision.outcome][1]}", hang=0)
+    lines = wrap(canvas, f"{user}{_OUTCOMES[revision.outcome][1]} {failure}".rstrip(), hang=0)
     facts = [("Changed     ", change) for change in revision.changes]
     facts += [("Unfinished  ", step) for step in revision.failed_steps]
     return lines + [line for label, fact in facts for line in wrap(canvas, (label, "dim"), fact, hang=len(label))]

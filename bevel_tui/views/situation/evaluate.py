@@ -84,8 +84,17 @@ def _summarize_incident(current: Situation, previous: Situation | None) -> PastI
         return earlier
     # The first cause is kept, because a recovery has passing findings of its own.
     causes = [earlier.cause] if earlier and earlier.onset == onset and earlier.cause else []
-    causes += (chain.links[0].text for chain in current.causes if chain.roots and chain.roots[0].code != OUTAGE)
-    return PastIncident(onset, current.taken, next(iter(causes), ""))
+    chains = tuple(chain for chain in current.causes if chain.roots and chain.roots[0].code != OUTAGE)
+    causes += (chain.links[0].text for chain in chains)
+    known = earlier.chains if earlier and earlier.onset == onset else ()
+    has_known_cause = not _list_places(known).isdisjoint(_list_places(chains))
+    has_grown = len(chains) > len(known) and has_known_cause and not current.is_changing
+    return PastIncident(onset, current.taken, next(iter(causes), ""), chains if has_grown or not known else known)
+
+
+def _list_places(chains: tuple[CausalChain, ...]) -> set[str]:
+    """Return where the causes lie. A chain's key would not do, because it changes when a deeper cause is found."""
+    return {chain.cause.place for chain in chains if chain.cause}
 
 
 def _date_links(chain: CausalChain, current: Situation, previous: Situation | None) -> CausalChain:

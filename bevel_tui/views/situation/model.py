@@ -55,11 +55,15 @@ class Onset(NamedTuple):
 
 
 class PastIncident(NamedTuple):
-    """An incident's start, its end or latest snapshot, and the first cause that was found for it."""
+    """An incident's start, its end or latest snapshot, and the first cause that was found for it.
+
+    `chains` are its causes at the time when it had the most.
+    """
 
     onset: Onset
     end: float
     cause: str
+    chains: tuple[CausalChain, ...] = ()
 
 
 class NodeCondition(NamedTuple):

@@ -142,7 +142,7 @@ async def test_an_outage_takes_the_cursor_and_a_late_repair_key_spares_the_healt
         assert len(pilot.app.screen_stack) == 1
         pilot.app.clear_notifications()
         await pilot.press("H")
-        await wait_for_text(pilot, "The last incident of besu-two-clusters ended at")
+        await wait_for_text(pilot, "Last incident of besu-two-clusters", "Outage    ledger down for", "Cause 2 ")
 
 
 async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():

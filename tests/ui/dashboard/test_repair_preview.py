@@ -1,10 +1,13 @@
 """A repair that deploys does what its dialog showed, even if the network's faults change while the dialog is open."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from bevel_tui import api
 from bevel_tui.cli import dashboard
 from bevel_tui.operations.deploy.plan_diff import Preview
+from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.app import BevelApp
@@ -90,3 +93,18 @@ async def test_repair_of_one_of_several_causes_skips_its_checks_even_if_the_prev
         await wait_for_text(pilot, "Cannot preview the changes: No response.")
         await press_yes(pilot)
     assert [deployment.options.check for deployment in deployments] == [False]
+    assert deployments[0].options.shown == ShownEffects()
+
+
+async def test_repair_that_needs_consent_has_no_yes(deployments, monkeypatch):
+    async def preview(network, options):
+        return Preview(changes=(SimpleNamespace(group="refuse", needs="maker", is_effect=True),))
+
+    monkeypatch.setattr(api, "preview", preview)
+    screen = dashboard.build_screen(FakeWatch(break_network(causes=1)), probe=None, setup=Setup())
+    async with run_app(BevelApp(screen), (120, 40)) as pilot:
+        await wait_until_drawn(pilot, screen.source, 1)
+        offer_actions(screen, screen.source, MISSING_RELEASE)
+        await wait_for_text(pilot, "but only with your consent.")
+        await press_yes(pilot)
+    assert not deployments

@@ -14,6 +14,7 @@ from bevel_tui.records.revisions import KeptSetting, Revision
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard import rollback_dialog
+from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui.dashboard.dashboard_driver import press, wait_until_drawn
 from tests.ui.dashboard.sample_snapshots import FakeWatch, healthy
@@ -53,7 +54,7 @@ def deployments(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("key", "label", "revision"), [("home", "Roll back the failed change", 2), ("end", "Roll back to revision 1", 1)]
+    ("key", "label", "revision"), [("home", "Roll back to revision 2", 2), ("end", "Roll back to revision 1", 1)]
 )
 async def test_the_history_rolls_back_to_the_previewed_revision(key, label, revision, deployments):
     screen = dashboard.build_screen(FakeWatch(healthy()), probe=None, setup=Setup())
@@ -63,6 +64,7 @@ async def test_the_history_rolls_back_to_the_previewed_revision(key, label, revi
         await wait_for_text(pilot, "revision 3")
         rows = re.findall(r"revision (\d) +. (failed|ok)", read_screen(pilot.app))
         assert rows == [("3", "failed"), ("2", "ok"), ("1", "ok")]
+        assert "(current) platform.version 1 -> 2" in read_screen(pilot.app)
         await press(pilot, key)
         await wait_for_text(pilot, f" a  {label}", "a Roll back")
         await press(pilot, "a")
@@ -90,6 +92,7 @@ async def test_a_risky_rollback_only_runs_with_typed_consent(needs, deployments,
         await wait_until_drawn(pilot, screen.source, 1)
         screen.action_manage("rollback")
         await wait_for_text(pilot, "Nodes would not start.")
+        assert ('y changes nothing yet: you type "version"' in read_screen(pilot.app)) is bool(needs)
         await press_yes(pilot)
         assert not deployments
         if needs:
@@ -97,6 +100,23 @@ async def test_a_risky_rollback_only_runs_with_typed_consent(needs, deployments,
             await wait_for_text(pilot, "bevel-tui rollback besu-two-clusters 2 --allow-destructive version")
             await press_yes(pilot)
     assert [one.options.allow_destructive for one in deployments] == ([(needs,)] if needs else [])
+
+
+async def test_a_refused_rollback_of_a_healthy_network_is_no_success(deployments, monkeypatch):
+    def refuse(network, options, control):
+        raise BevelError(Code.CONFIRMATION, "Another run was faster.")
+
+    monkeypatch.setattr(api, "deploy", refuse)
+    monkeypatch.setattr(rollback_dialog, "DeployScreen", DeployScreen)
+    screen = dashboard.build_screen(FakeWatch(healthy()), probe=None, setup=Setup())
+    async with run_app(BevelApp(screen), (80, 24)) as pilot:
+        await wait_until_drawn(pilot, screen.source, 1)
+        screen.action_manage("rollback")
+        await wait_for_text(pilot, "Roll back to revision 2")
+        await press_yes(pilot)
+        await wait_for_text(pilot, "Another run was faster.")
+        await press(pilot, "escape")
+        await wait_for_text(pilot, "✗ The rollback to revision 2 did not work. Another run was faster.")
 
 
 async def test_a_read_only_history_offers_no_rollback(deployments):
