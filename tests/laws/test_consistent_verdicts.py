@@ -109,7 +109,9 @@ def check_agreement(world, folder, monkeypatch):
     assert situation.state.name == reported["network_states"][world.network.name]
     assert (situation.state.name == "down") == (ledger["takes_transactions"] == "no")
     has_outage = ledger["takes_transactions"] == "no" or bool(ledger["not_from"])
-    without_fault = 0 if ledger["takes_transactions"] == "yes" else 9
+    visible = {one.name for one in world.shape.network.organizations if one.cluster not in world.unseen}
+    clients = {answer for name, answer in situation.clients.items() if name in visible}
+    without_fault = 0 if {ledger["takes_transactions"], *clients} == {"yes"} else 9
     assert status_code == (7 if has_outage or diagnose_code == 7 else without_fault)
     assert status_code == 7 or line.status != "failed"
     assert reported["causes"] == diagnosed["causes"]

@@ -63,7 +63,8 @@ def is_accepted(recorded_state, document):
     if any(effect.kind in ("found", "never") or effect.name.startswith((CONTRACT, ENDORSERS)) for effect in effects):
         return False
     changed = recorded_state.after(wanted)
-    return not list_unchosen_ways(resolve_exposure(changed.applied, changed))
+    resolved = resolve_exposure(changed.applied, changed)  # the plan checks the rules again with the resolved access
+    return not list_unchosen_ways(resolved) and not any(map(rules.is_refusal, rules.problems(resolved)))
 
 
 def draw_last_preset(ledger, seed, edits, length=10):
