@@ -69,7 +69,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("1", "Enter")
     screen.wait("Finding", "HELM-GONE", "a Actions")
     screen.keys("a")
-    screen.wait("Repair network besu-network?", "Network besu-network: 1 to change.")
+    screen.wait("Repair network besu-network?", "recreates Service besu-node-validator-carrier-2")
     screen.press_yes()
     screen.wait("Dashboard", "besu-network accepts transactions", "Healthy")
     screen.keys("Escape")
