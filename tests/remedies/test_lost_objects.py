@@ -135,6 +135,8 @@ async def follow_first_advice(deployed, loss: Loss) -> None:
 
     if loss.consent:
         assert f"--allow-destructive {loss.consent}" in await expect_refusal(user)
+    elif finding and finding.code == "LEDGER-CHANNEL":  # a node with an empty volume rejoins in a full deployment
+        assert finding.command == REPAIR.removesuffix(" --repair")
     elif finding:
         assert finding.command == REPAIR or "Without a backup, deploy" in advice, finding
     counts = re.findall(r"`(orderers|validators): (\d)`", advice)
