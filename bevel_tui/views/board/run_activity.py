@@ -85,7 +85,7 @@ def draw_cluster_panels(view: RunView, now: float, canvas: Canvas) -> list[Line]
 
 def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canvas) -> list[Line]:
     steps = [step for step in cluster.steps if step.started is not None and not _is_queued(view, step)]
-    steps = [step for step in steps if not step.is_postponed]
+    steps = [step for step in steps if not step.is_postponed and not view.is_external(step)]
     steps = [
         step for step in steps if step.kind != "handoff" or step.state not in DONE
     ]  # they would crowd out the rest

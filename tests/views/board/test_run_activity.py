@@ -49,3 +49,10 @@ def test_a_panel_lists_its_running_steps_before_the_finished_ones():
         "|                       | | + CA              2 s |",
         "+-----------------------+ +-----------------------+",
     ]
+
+
+def test_a_partner_s_steps_are_left_out_of_the_panels():
+    view = start_run()
+    view.apply(ev.StepStarted(time=1, step="west/carrier-net/peer0", kind="release", cluster="west"))
+    view.others = {"carrier": "west"}
+    assert "peer0" not in "".join(map(strip_styles, draw_cluster_panels(view, 9, Canvas(80, 6))))
