@@ -62,3 +62,11 @@ def list_policy_effects(*edits):
 def test_the_ports_of_a_new_node_are_a_note_but_a_new_client_is_a_warning():
     assert list_policy_effects() == [("access-widens", "note")]
     assert list_policy_effects(("pods.client_namespaces", ["shop"])) == [("access-widens", "warning")]
+
+
+def test_the_host_of_a_new_node_is_announced_with_its_routes():
+    node = NodeChange("node", "carrier", "member-2", "member", "add")
+    refs = [ObjectRef("getambassador.io/v3alpha1", kind, "member-2-rpc", "carrier-bes") for kind in ("Host", "Mapping")]
+    changes = [ObjectChange(step_id="node", cluster="west", ref=ref, after={"kind": ref.kind}) for ref in refs]
+    (effect,) = list_object_effects(changes, [node])
+    assert (str(effect).endswith("can also connect to carrier/member-2"), len(effect.objects)) == (True, 2)

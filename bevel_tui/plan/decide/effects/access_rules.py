@@ -20,8 +20,9 @@ from bevel_tui.records.gateways.routes import SSL_REDIRECT, Backend, Route, read
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
 from bevel_tui.text.address_ranges import admits_more, is_within
 
-_ROUTE_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
-ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *_ROUTE_KINDS})
+#: routes, and the objects that publish their hostnames and ports
+ROUTING_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
+ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *ROUTING_KINDS})
 _PEER_FIELDS = {"ingress": "from", "egress": "to"}
 _EXPOSED_TYPES = ("LoadBalancer", "NodePort")
 _UNRELATED_ANNOTATION = re.compile(

@@ -11,12 +11,16 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.kubernetes_objects.changed_objects import name_object, record_changes
 from bevel_tui.network.changes.node_effects import NodeChange, format_nodes
-from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_listed_ports, opens_only_ports
+from bevel_tui.plan.decide.effects.access_rules import (
+    ROUTING_KINDS,
+    compare_access,
+    opens_only_listed_ports,
+    opens_only_ports,
+)
 from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
 from bevel_tui.plan.decide.effects.lost_changes import describe_lost_fields
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
 from bevel_tui.records.effects import ACCESS, Effect, Kind, make_effect
-from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject
@@ -112,7 +116,7 @@ def _opens_ports_of(change: ObjectChange, new_nodes: Iterable[NodeChange], guard
 
 def _is_new_route(change: ObjectChange) -> bool:
     is_new = change.before is None and change.installed is None and change.after is not None
-    return is_new and change.ref.kind in ROUTE_KINDS and not change.gap
+    return is_new and change.ref.kind in ROUTING_KINDS and not change.gap
 
 
 def _describe_node_routes(routes: Sequence[ObjectChange], nodes: Iterable[NodeChange]) -> Effect:
