@@ -242,7 +242,7 @@ def _write_result(
     view: RunView, network: Network, preset_file: str | None, options: DeployArguments, kubeconfig: str | None
 ) -> None:
     from bevel_tui.cli.output import summary
-    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.choose_renderer import is_plan_in_log, results
     from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
 
     steps = after(
@@ -262,7 +262,7 @@ def _write_result(
         (*suggest_path_export(), *steps),
         network=network,
         is_wide=options.output in ("wide", "plain"),
-        has_shown_plan=options.needs_consent,
+        has_shown_plan=options.needs_consent or is_plan_in_log(),
         open_steps=open_steps,
     )
 

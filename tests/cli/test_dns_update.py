@@ -18,8 +18,9 @@ from tests.virtual_clock import in_virtual_time
 async def test_the_name_server_accepts_the_update(tmp_path):
     nsupdate = require_program("nsupdate")
     async with start_clusters(tmp_path, "small-fabric", "record-missing") as user:
+        assert ": waiting for the deployment of " in (await user.run("dns -o nsupdate")).output
         waiting = await user.deploy("--yes --timeout 40s")
-        assert waiting.output.count("the rehearsal will create these records") == 1, waiting.output
+        assert waiting.output.count("the sandbox will create these records") == 1, waiting.output
         (domain,) = json.loads((await user.run("dns -o json")).output)["domains"]
         host, port = next(iter(domain["servers"])).split(":")
         update = (await user.run("dns -o nsupdate")).output

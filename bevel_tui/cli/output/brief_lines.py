@@ -15,12 +15,14 @@ from bevel_tui.cli.output.lines import HEARTBEAT, RUN, WAITING_LINE_INTERVAL, Li
 from bevel_tui.diagnosis.explanation.groups import normalize_sentence
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import RESTATED_EFFECTS, ChangeRow
+from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network import Network
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import few, style
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.board.run_activity import name_work
+from bevel_tui.views.checks import about
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_wrong_records
 from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared_notices
 from bevel_tui.views.findings.problems import from_finding
@@ -84,6 +86,9 @@ class BriefRenderer(LineRenderer):
 
     def _name(self, step: StepView) -> str:
         return name_work(self.view, step)
+
+    def _name_gateway(self, event: events.AddressKnown) -> str:
+        return "the gateway"
 
     # ------------------------------------------------------------ what is left out
 
@@ -271,12 +276,27 @@ class BriefRenderer(LineRenderer):
         others = [stall for name, stall in self._printed_stalls.items() if name != event.step]
         if event.is_over:
             self._forget_problems(event.step)
+        elif not event.causes and self._is_retrying(self.view.steps[event.step]):
+            return
         elif event.causes and any(had_causes for _, had_causes in others):
             self._printed_stalls.setdefault(event.step, (event.time, True))
             return
         elif not event.causes and any(event.time - time < HEARTBEAT for time, _ in others):
             return
         super()._print_stall(event)
+
+    def _is_retrying(self, step: StepView) -> bool:
+        """Return whether a step repeats a check whose failure has been printed."""
+        retries = (self._name_retry(retry.result) for retry in self.view.list_failing_links())
+        return step.kind == "check" and any(retry in self._printed_warnings for retry in retries)
+
+    def _describe_retry(self, event: events.CheckRetried) -> str:
+        result = event.result
+        problem = result.summary if result.category == "clusters" else about(result)
+        return f"for another {duration(event.seconds_left)}: {problem}"
+
+    def _describe_recovery(self, result: CheckResult) -> str:
+        return f"the check of {name_connection(result.target) or result.target} passes now"
 
     def _describe_stall(self, event: events.StepStalled) -> str:
         if event.causes:

@@ -59,6 +59,15 @@ def choose(
     return BriefRenderer(err, colour=coloured, network=network, has_shown_plan=has_shown_plan)
 
 
+def is_plan_in_log(stdout: TextIO | None = None, stderr: TextIO | None = None) -> bool:
+    """Return whether a run's plan and its summary go to the same pipe or file, as they do with ``2>&1``."""
+    out = stdout or sys.stdout
+    try:
+        return not is_terminal(out) and os.path.sameopenfile(out.fileno(), (stderr or sys.stderr).fileno())
+    except (AttributeError, OSError, ValueError):  # a stream without a file
+        return False
+
+
 def results(
     *, colour: str = "auto", stdout: TextIO | None = None, environ: Mapping[str, str] | None = None
 ) -> TextStream:

@@ -88,9 +88,15 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
         message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
         raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
     sys.stdout.writelines(f"{text}\n" for text in _render_texts(states, changes, form, provider) if text)
-    _print_notes(f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes)
+    _print_notes(_explain_no_changes(state) for state in states if not state.changes)
     if form != "external-dns":
         _print_notes(map(describe_replacement, changes))
+
+
+def _explain_no_changes(state: DomainState) -> str:
+    if state.problem:
+        return f"{state.domain}: waiting for {state.problem}"
+    return f"{state.domain}: nothing to create"
 
 
 def _require_known_zones(states: Sequence[DomainState], form: Form) -> None:

@@ -312,7 +312,10 @@ class LineRenderer(Renderer):
     def _print_address(self, event: events.AddressKnown) -> None:
         was_doubted = any((one.code, one.cluster) == (ADDRESS_DOUBTED, event.cluster) for one in self.view.notices)
         note = "; the warning about its address no longer applies" if was_doubted else ""
-        self._report(event, ("address", ""), f"{event.service} is at {' '.join(event.addresses)}{note}")
+        self._report(event, ("address", ""), f"{self._name_gateway(event)} is at {' '.join(event.addresses)}{note}")
+
+    def _name_gateway(self, event: events.AddressKnown) -> str:
+        return event.service
 
     def _print_dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
@@ -365,7 +368,7 @@ class LineRenderer(Renderer):
         elif result.status == "ok" and self._name_retry(result) in self._printed_warnings:
             if not any(self._name_retry(one.result) == self._name_retry(result) for one in self.view.list_retries()):
                 self._printed_warnings.remove(self._name_retry(result))
-                self._print_line(event.time, result.cluster, ("cleared", style("ok")), f"check {result.id} passes now")
+                self._print_line(event.time, result.cluster, ("cleared", style("ok")), self._describe_recovery(result))
         elif result.id == "protocol" and result.status == "ok":
             self._print_line(event.time, result.cluster, self._format_state("ok"), about(result))
 
@@ -378,8 +381,13 @@ class LineRenderer(Renderer):
         key = self._name_retry(result)
         if key not in self._printed_warnings and event in self.view.list_failing_links():
             self._printed_warnings.add(key)
-            text = f"check {result.id}, for another {duration(event.seconds_left)}: {about(result)}"
-            self._print_line(event.time, result.cluster, ("retrying", style("warning")), text)
+            self._print_line(event.time, result.cluster, ("retrying", style("warning")), self._describe_retry(event))
+
+    def _describe_retry(self, event: events.CheckRetried) -> str:
+        return f"check {event.result.id}, for another {duration(event.seconds_left)}: {about(event.result)}"
+
+    def _describe_recovery(self, result: CheckResult) -> str:
+        return f"check {result.id} passes now"
 
     def _clear_printed_findings(self, event: events.StepRequeued) -> None:
         """Clear a retried step's findings, so that they are printed again if they recur."""
@@ -445,6 +453,6 @@ def _introduce_dns_records(event: events.DnsWaiting, simulated: bool) -> str:
     if event.mode == "rfc2136":
         return f"bevel-tui sent these records to the zone's name server {purpose}"
     if simulated:
-        return f"the rehearsal will create these records {purpose}"
+        return f"the sandbox will create these records {purpose}"
     zone_text = f" in zone {event.zone}" if event.zone else ""
     return f"create these records{zone_text} {purpose}"

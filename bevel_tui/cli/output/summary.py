@@ -67,7 +67,7 @@ def write(
 
     - `network`: orders the rows, and adds those of other operators.
     - `is_wide`: print every detail, and all next steps.
-    - `has_shown_plan`: the user has confirmed the changes, so they are only listed if the result differs.
+    - `has_shown_plan`: the user has seen the changes, so they are only listed if the result differs.
     - `open_steps`: None leaves out the open items.
     - `files`: a line for each file that was saved.
     - `verdict`: replaces the run's own.

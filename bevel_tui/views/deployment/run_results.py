@@ -37,7 +37,7 @@ class RunResults:
 def collect_results(view: RunView, *, has_shown_plan: bool = False) -> RunResults:
     """Return a sentence for each notice that still matters. The run must have completed its changes.
 
-    With `has_shown_plan`, the user has just agreed to lose the manual changes, so they are not repeated.
+    With `has_shown_plan`, the user has just seen which manual changes are lost, so they are not repeated.
     """
     results = RunResults()
     for notice in merge_shared_notices(view.notices):

@@ -8,6 +8,7 @@ from bevel_tui.cli.output.brief_lines import PROBLEM_DELAY
 from bevel_tui.diagnosis.rules.images import paraphrase_pull_error
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.state import RunView
 from tests.cli.output.printed_lines import print_lines, print_summary
@@ -115,3 +116,26 @@ def test_a_failed_image_test_does_not_deny_a_running_network(was_deployed, verdi
     )
     words = " ".join(" ".join(print_summary(RunView.of([start(), finished]))).split())
     assert words.startswith(f"✗ Network trade (besu) could not be {verdict}. Nothing was changed.")
+
+
+def test_a_link_that_is_retried_is_printed_once_without_the_name_of_its_check():
+    step = events.PlannedStep(id="matrix", kind="check", cluster="east")
+    place = {"step": "matrix", "cluster": "east"}
+    link = {
+        "id": "cluster-path",
+        "category": "clusters",
+        "cluster": "east",
+        "vantage": "west",
+        "target": "west -> east",
+    }
+    blocked = CheckResult(status="failed", summary="pods in west cannot reach east", **link)
+    assert print_lines(
+        start().model_copy(update={"steps": (step,)}),
+        events.StepStarted(kind="check", **place),
+        events.CheckRetried(result=blocked, seconds_left=40),
+        events.StepStalled(waiting_for=(blocked.summary,), **place),
+        events.CheckDone(result=CheckResult(status="ok", summary="", **link)),
+    ) == [
+        "east retrying for another 40 s: pods in west cannot reach east",
+        "east cleared the check of the connection from west to east passes now",
+    ]

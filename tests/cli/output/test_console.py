@@ -16,7 +16,7 @@ import pytest
 from bevel_tui.cli.output.brief_lines import BriefRenderer
 from bevel_tui.cli.output.checks import text as table
 from bevel_tui.cli.output.checks import to_json, verdict
-from bevel_tui.cli.output.choose_renderer import choose, results
+from bevel_tui.cli.output.choose_renderer import choose, is_plan_in_log, results
 from bevel_tui.cli.output.errors import show
 from bevel_tui.cli.output.jsonl import JsonLines
 from bevel_tui.cli.output.lines import LineRenderer
@@ -275,3 +275,8 @@ def test_the_live_view_leaves_the_cursor_on_a_line_of_its_own(terminal):
     with choose(stdout=terminal(), stderr=err, environ={"TERM": "xterm", "COLUMNS": "80", "LINES": "24"}) as view:
         view.tick(0.0)
         assert err.getvalue().endswith("\n ")
+
+
+def test_only_a_log_of_both_streams_has_the_plan_above_the_summary(tmp_path):
+    with (tmp_path / "log").open("w") as log, (tmp_path / "log").open("a") as same, (tmp_path / "b").open("w") as other:
+        assert [is_plan_in_log(log, stderr) for stderr in (same, other, io.StringIO())] == [True, False, False]
