@@ -263,8 +263,8 @@ def unreachable() -> list[ev.AnyEvent]:
         target="east -> west",
         status="failed",
         code="path-inside",
-        summary="pods in east cannot reach west, but this machine can",
-        remedy="Open port 443.",
+        summary="pods in east cannot reach west: no response on TCP 443",
+        remedy="Allow these connections in the firewalls:\nTCP 443 from east (127.102.1.1) to west (127.101.2.1)",
         facts={HOST_FACT + host: "ok timeout -" for host in hosts},
     )
     failure = {"outcome": "unreachable", "exit_code": 5, "error": "east/matrix: 1 check failed"}

@@ -10,6 +10,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.link_faults import make_fault_finding
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
@@ -354,7 +355,7 @@ async def test_keys_lead_from_the_blocked_link_to_each_hostname():
         await shown.press("r")
         panel = shown.app.screen.query_one(ReachabilityPanel)
         assert (panel.link.ends, panel.selected.state) == (("east", "west"), "failed")
-        assert "Open port 443." in shown.text
+        assert "TCP 443 from east (127.102.1.1) to west (127.101.2.1)" in shown.text
         await shown.press("left", "up", "enter", "end")
         assert (panel.link.ends, panel.selected.host) == (("here", "east"), "validator-4ws.east.example.test")
         assert "From this machine: DNS ✓  TCP ✓  Route ✓  accepts WebSocket" in shown.text
@@ -405,6 +406,22 @@ async def test_a_link_that_is_blocked_early_shows_its_whole_fix_on_a_small_termi
         assert [check.target for check in shown.app.screen.checks] == [f"{clusters[-1]} -> east"]
 
 
+async def test_a_blocked_link_that_has_ended_the_run_is_explained_once():
+    (link,) = [link for link in early_links(["east", "west"], blocked={("west", "east")}) if link.status == "failed"]
+    start, *_, end = REACHED["done"]()
+    step = start.steps[-1]
+    events = [
+        start,
+        ev.CheckDone(result=link),
+        ev.FindingRaised(finding=make_fault_finding([link]), step=step.id),
+        ev.StepFinished(step=step.id, kind=step.kind, cluster=step.cluster, outcome="timed-out"),
+        end.model_copy(update={"outcome": "timed-out", "exit_code": 4}),
+    ]
+    async with DeployScreenDriver(events, (80, 24)) as shown:
+        await shown.press("r")
+        assert [shown.text.count(line) for line in FIREWALL_RULES.splitlines()] == [1, 1, 1]
+
+
 async def test_one_key_retries_all_failed_steps():
     failure = ev.StepFinished(time=T0 + 46, step="west/gateway", kind="release", cluster="west", outcome="failed")
     async with DeployScreenDriver([*held(), failure], (80, 24)) as shown:
@@ -414,6 +431,19 @@ async def test_one_key_retries_all_failed_steps():
 
 class Dashboard(BaseScreen):
     heading = "Dashboard"
+
+
+@pytest.mark.parametrize(("options", "returns"), [({"repair": True}, True), ({"restores": 1}, True), ({}, False)])
+async def test_a_repair_and_a_rollback_return_to_their_dashboard(options, returns):
+    *events, end = STATES["done"]()
+    async with DeployScreenDriver(events, (80, 24)) as shown:
+        shown.session.deployment = Deployment(network=api.load("besu-haproxy"), options=api.RunOptions(**options))
+        await shown.app.push_screen(Dashboard())
+        await shown.app.push_screen(DeployScreen(shown.session))
+        await shown.tell(end)
+        await shown.session.ended()
+        await shown.redraw()
+        assert isinstance(shown.app.screen, Dashboard) is returns
 
 
 async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_run() -> None:

@@ -36,6 +36,8 @@ _MIN_TALL_HEIGHT = 22
 _MIN_TABLE_HEIGHT = 2
 #: The width that a link's cause and fix need if the hostnames are beside them
 _MIN_GRID_WIDTH = 42
+#: The width that the hostnames and their results need to be beside the grid
+_MIN_HOSTNAMES_WIDTH = 48
 _DIVIDER = " │"
 
 
@@ -173,12 +175,15 @@ class ReachabilityPanel(Lines):
 
     def _draw_overview(self, link: ClusterLink, canvas: Canvas) -> list[Line]:
         """Render the grid, with the hostnames beside it if both fit, and otherwise in the lines that it leaves free."""
-        beside = link_details.preview_hostnames(self.grid, link, canvas)
+        # A row's reason may give way to the hostnames, because selecting its link shows it too.
+        titles, *_ = draw_link_grid(self.grid, Canvas(canvas.width))
+        needed = max(_MIN_GRID_WIDTH, measure(titles) + len(_DIVIDER))
+        side = Canvas(max(1, canvas.width - needed - len(_DIVIDER)), canvas.height)
+        beside = link_details.preview_hostnames(self.grid, link, side) if side.width >= _MIN_HOSTNAMES_WIDTH else []
         # This machine's table is the widest. Reserving its width keeps the layout still while the cursor moves.
-        widest = link_details.preview_hostnames(self.grid, self.grid.list_row(self.grid.origins[0])[0], canvas)
+        widest = link_details.preview_hostnames(self.grid, self.grid.list_row(self.grid.origins[0])[0], side)
         self._grid_width = canvas.width - max(map(measure, (*beside, *widest)), default=0) - len(_DIVIDER)
-        needed = max(_MIN_GRID_WIDTH, *map(measure, draw_link_grid(self.grid, Canvas(canvas.width))))
-        if beside and self._grid_width >= needed:
+        if beside and self._has_room_for_fix(link, Canvas(self._grid_width, canvas.height)):
             left = self._draw_grid(link, Canvas(self._grid_width, canvas.height))
             return [
                 (*line, (" " * (self._grid_width - measure(line)), ""), (_DIVIDER, "dim"), *hostname)
@@ -188,6 +193,9 @@ class ReachabilityPanel(Lines):
         lines = self._draw_grid(link, canvas)
         below = link_details.preview_hostnames(self.grid, link, Canvas(canvas.width, canvas.height - len(lines) - 1))
         return [*lines, (), *below] if below else lines
+
+    def _has_room_for_fix(self, link: ClusterLink, canvas: Canvas) -> bool:
+        return len(link_details.explain_link(link, Canvas(canvas.width - 1))) + _MIN_TABLE_HEIGHT < canvas.height
 
     def _draw_grid(self, link: ClusterLink, canvas: Canvas) -> list[Line]:
         """Render the grid in the lines that the selected link's cause and fix leave free."""

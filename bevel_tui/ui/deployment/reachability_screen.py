@@ -10,6 +10,7 @@ from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.findings import LINK_FINDING
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
 from bevel_tui.ui.base import BaseScreen
@@ -141,16 +142,18 @@ class ReachScreen(ReachabilityScreen):
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
         """Render the overall result, the Ledger line and the first problem."""
         view = self._checked.view
-        rows_by_origin = self.query_one(ReachabilityPanel).grid.rows_by_origin
+        grid = self.query_one(ReachabilityPanel).grid
         line = ledger(view.checks)
         badge = _BADGES.get(state, "")
         if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
             state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
-        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
+        has_failed = any(row.state == "failed" for rows in grid.rows_by_origin.values() for row in rows)
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
-        for problem in list_run_problems(view)[:1]:
+        # The grid explains a blocked link itself.
+        problems = [one for one in list_run_problems(view) if not (grid.has_blocked_link and one.code == LINK_FINDING)]
+        for problem in problems[:1]:
             lines += draw_problem(problem, canvas, evidence=False)
-        if not self.query_one(ReachabilityPanel).grid.has_blocked_link:  # a blocked link's fix needs the room
+        if not grid.has_blocked_link:  # a blocked link's fix needs the room
             lines += _count_started_nodes(view, canvas)
         return lines
 

@@ -176,8 +176,10 @@ def list_paragraphs(
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
     paragraphs += list_difference_paragraphs(problem.differences, margin + _DIFFERS, is_brief=not evidence)
     label = margin + "Fix      "
-    for line in problem.remedy.splitlines():
-        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
+    has_firewall_rules = problem.trace is not None and bool(problem.trace.facts.blocked_ports)
+    for number, line in enumerate(problem.remedy.splitlines()):
+        emphasis = "bold" if has_firewall_rules and number else ""  # the rules follow a long introduction
+        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), emphasis)), hang))
         label = " " * hang
     if problem.effect in EFFECTS:
         paragraphs.append(Paragraph(((label, "dim"), (EFFECTS[problem.effect], "yellow")), hang))

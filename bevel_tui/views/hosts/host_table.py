@@ -156,10 +156,11 @@ def name_origins(origins: Sequence[str]) -> str:
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     """Draw the column titles, followed by each cluster's heading and rows.
 
-    A stage that applies to no row has no column.
+    A stage that applies to no row has no column. Hostnames lose their domain unless all of them fit.
     """
-    clusters = [_ClusterRows(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)]
-    columns = _Columns(rows, [label for cluster in clusters for label in cluster.labels], canvas)
+    longest = max((len(row.host) for row in rows), default=0)
+    clusters = _group_by_cluster(rows, has_full_names=_Columns(rows, longest, canvas).name_width >= longest)
+    columns = _Columns(rows, _measure_labels(clusters), canvas)
     table = [TableLine(columns.draw_titles())]
     for cluster in clusters:
         table.append(TableLine(cluster.draw_heading(canvas)))
@@ -168,14 +169,39 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     return table
 
 
-class _ClusterRows:
-    """A cluster's rows and their labels, which omit the domain because the heading shows it."""
+def draw_brief_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
+    """Draw each cluster's heading and its hostnames with their results. The stages give way to the full names."""
+    room = max(4, canvas.width - _SIGN - 2 - _MIN_ANSWER_WIDTH)
+    clusters = _group_by_cluster(rows, has_full_names=all(len(row.host) <= room for row in rows))
+    name_width = min(room, _measure_labels(clusters))
+    table = []
+    for cluster in clusters:
+        table.append(TableLine(cluster.draw_heading(canvas)))
+        for label, row in zip(cluster.labels, cluster.rows, strict=True):
+            emphasis = style(row.state) if is_bad(row.state) else ""
+            sign = (f"  {_get_stage_sign(row.state, canvas)} ", style(_SHOWN_AS.get(row.state, row.state)))
+            name = (f"{canvas.column(label, name_width)}  ", emphasis)
+            table.append(TableLine(canvas.fit(sign, name, (row.answer, emphasis or "dim")), row))
+    return table
 
-    def __init__(self, name: str, rows: Sequence[HostRow]) -> None:
+
+def _group_by_cluster(rows: Sequence[HostRow], *, has_full_names: bool) -> list[_ClusterRows]:
+    groups = groupby(rows, lambda row: row.cluster)
+    return [_ClusterRows(cluster, list(group), has_full_names=has_full_names) for cluster, group in groups]
+
+
+def _measure_labels(clusters: Iterable[_ClusterRows]) -> int:
+    return max((len(label) for cluster in clusters for label in cluster.labels), default=0)
+
+
+class _ClusterRows:
+    """A cluster's rows and their labels. Without `has_full_names`, only the heading shows the domain."""
+
+    def __init__(self, name: str, rows: Sequence[HostRow], *, has_full_names: bool) -> None:
         self.name = name
         self.rows = rows
         self._domain = host_rows.find_domain(name, rows)
-        self.labels = [row.host.removesuffix(f".{self._domain}") for row in rows]
+        self.labels = [row.host if has_full_names else row.host.removesuffix(f".{self._domain}") for row in rows]
 
     def draw_heading(self, canvas: Canvas) -> Line:
         addresses = " ".join(dict.fromkeys(address for row in self.rows for address in row.addresses))
@@ -186,18 +212,18 @@ class _ClusterRows:
 class _Columns:
     """The table's columns, sized to fit the rows within the canvas."""
 
-    def __init__(self, rows: Sequence[HostRow], labels: Sequence[str], canvas: Canvas) -> None:
+    def __init__(self, rows: Sequence[HostRow], longest_label: int, canvas: Canvas) -> None:
         self._canvas = canvas
         self._gap = "  " if canvas.width > 80 else " "
         self._stages = [title for n, title in enumerate(STAGES) if any(row.host and row.stages[n] for row in rows)]
         self._stage_titles = self._gap.join(self._stages) + "  " if self._stages else ""
         self._time_title = "Time" if any(row.seconds for row in rows) else ""
         room = canvas.width - _SIGN - len(self._stage_titles) - _TIME - 2
-        self._name_width = max(4, min(max(map(len, labels), default=0), room - _MIN_ANSWER_WIDTH))
-        self._answer_width = max(1, min(room - self._name_width, _MAX_ANSWER_WIDTH))
+        self.name_width = max(4, min(longest_label, room - _MIN_ANSWER_WIDTH))
+        self._answer_width = max(1, min(room - self.name_width, _MAX_ANSWER_WIDTH))
 
     def draw_titles(self) -> Line:
-        titles = f"{'Host':<{self._name_width}}  {self._stage_titles}{'Result':<{self._answer_width}}"
+        titles = f"{'Host':<{self.name_width}}  {self._stage_titles}{'Result':<{self._answer_width}}"
         return self._canvas.fit((f"{'':<{_SIGN}}{titles}{self._time_title:>{_TIME}}".rstrip(), "dim"))
 
     def draw_row(self, label: str, row: HostRow) -> Line:
@@ -207,7 +233,7 @@ class _Columns:
         if not row.host:
             check = row.checks[0]
             return canvas.fit(sign, (row.answer if check.category == "exposure" else check.summary, emphasis))
-        name = (canvas.column(label, self._name_width) + "  ", emphasis if is_bad(row.state) else "")
+        name = (canvas.column(label, self.name_width) + "  ", emphasis if is_bad(row.state) else "")
         if row.seconds is None:
             return canvas.fit(sign, name, *self._draw_stages(row), (row.answer, emphasis))
         answer = (canvas.column(row.answer, self._answer_width), emphasis)

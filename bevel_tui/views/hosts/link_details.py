@@ -6,7 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from bevel_tui.text.display.state_labels import Line, plural
+from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, few, plural
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
@@ -16,7 +17,7 @@ from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, is_bad, name
 from bevel_tui.views.hosts.host_table import TableLine
 from bevel_tui.views.hosts.link_grid import BLOCKED, INTERNAL, PASSED, UNPROVEN, ClusterLink, LinkGrid
 
-#: the lines of a title, the column titles, a cluster and one hostname
+#: the lines of a title, a cluster, one hostname and the count of the others
 _MIN_PREVIEW_HEIGHT = 4
 _STATE_WORDS = {
     PASSED: "passed",
@@ -60,20 +61,26 @@ def explain_link(link: ClusterLink, canvas: Canvas) -> list[Line]:
     title = (f"From {name_origin(link.origin)} to {link.target}: ", "bold")
     lines = wrap(canvas, title, _STATE_WORDS[link.state], f", {link.reason}" if link.reason else "")
     if link.cause is not None:
-        return lines + draw_problem(from_finding(link.cause), canvas, evidence=False)
+        return lines + _draw_without_code(from_finding(link.cause), canvas)
     if link.problem is not None:
-        return lines + draw_problem(from_check(link.problem), canvas, evidence=False)
+        return lines + _draw_without_code(from_check(link.problem), canvas)
     for clause in _list_evidence(link):
         lines += wrap(canvas, f"  {clause[:1].upper()}{clause[1:].rstrip('.')}.")
     return lines
+
+
+def _draw_without_code(problem: Problem, canvas: Canvas) -> list[Line]:
+    """Draw a problem's cause and fix. Its code is left to the details of its check."""
+    return draw_problem(replace(problem, code=""), canvas, evidence=False)
 
 
 def _list_evidence(link: ClusterLink) -> Iterator[str]:
     if link.result is not None:
         yield from filter(None, (link.result.summary, link.result.advice.spell()))
     hosts = [row for row in link.rows if row.host and row.outcome]
-    if hosts:
-        yield f"{host_table.count_hostnames(hosts).passed} of {plural(len(hosts), 'hostname')} reached"
+    reached = host_table.count_hostnames(hosts).passed
+    if reached < len(hosts):
+        yield f"{reached} of {plural(len(hosts), 'hostname')} reached"
 
 
 def draw_hostnames(links: Iterable[ClusterLink], canvas: Canvas) -> Iterator[tuple[str, TableLine]]:
@@ -88,16 +95,36 @@ def draw_hostnames(links: Iterable[ClusterLink], canvas: Canvas) -> Iterator[tup
 def preview_hostnames(grid: LinkGrid, selected: ClusterLink, canvas: Canvas) -> list[Line]:
     """Draw as many hostnames as fit, as the selected link's origin sees them. That link's hostnames come first."""
     links = sorted(grid.list_row(selected.origin), key=lambda link: link.target != selected.target)
-    rows = [replace(row, seconds=None) for link in links for row in link.rows if row.host]
+    rows = [row for link in links for row in link.rows if row.host]
     if not rows or canvas.height < _MIN_PREVIEW_HEIGHT:
+        return _count_failed_hostnames(selected, canvas)
+    title = canvas.fit((f" Hostnames, tested from {name_origin(selected.origin)}", "bold"))
+    table = host_table.draw_brief_table(rows, canvas)
+    if len(table) < canvas.height:
+        return [title, *(entry.line for entry in table)]
+    shown = table[: canvas.height - 2]
+    if shown[-1].row is None:  # a cluster's heading without any of its rows
+        shown.pop()
+    hidden = [entry.row for entry in table[len(shown) :] if entry.row]
+    return [title, *(entry.line for entry in shown), canvas.fit((f"    {_describe_hidden(hidden, selected)}", "dim"))]
+
+
+def _count_failed_hostnames(link: ClusterLink, canvas: Canvas) -> list[Line]:
+    """Say which hostnames a link's fault affects, where its fix leaves no room for their table."""
+    failed = [row.host for row in link.rows if row.host and row.state == "failed"]
+    if not failed:
         return []
-    table = host_table.draw_table(rows, canvas)[: canvas.height - 1]
-    if table[-1].row is None:  # a cluster's heading without any of its rows
-        table.pop()
-    shown = sum(entry.row is not None for entry in table)
-    count = f"  showing {shown} of {len(rows)}" if shown < len(rows) else ""
-    title = canvas.fit((f" Hostnames from {name_origin(selected.origin)}", "bold"), (count, "dim"))
-    return [title, *(entry.line for entry in table)]
+    lines = [canvas.fit((" Affected hostnames: ", "bold"), few(failed, 1))]
+    if len(failed) > 1:
+        lines.append(canvas.fit((" Press Enter to list them.", "dim")))
+    return lines[: max(0, canvas.height)]
+
+
+def _describe_hidden(hidden: Sequence[HostRow], selected: ClusterLink) -> str:
+    """Count the hostnames that do not fit, and name the key that shows the first of them."""
+    is_selected = hidden[0].cluster == selected.target
+    key = "Press Enter to scroll through them." if is_selected else "Select another cluster to see them."
+    return f"and {len(hidden)} more. {key}"
 
 
 def filter_links(links: Iterable[ClusterLink], pattern: str, *, only_problems: bool) -> list[ClusterLink]:

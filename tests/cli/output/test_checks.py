@@ -96,7 +96,7 @@ def test_the_matrix_is_on_the_screen_and_in_json():
 
 
 def test_only_wide_output_has_the_table_of_hostnames():
-    row = ["✗", "peer0", "✗", "gateway's", "certificate"]
+    row = ["✗", "peer0.west.test", "✗", "gateway's", "certificate"]
     assert row in [line.split() for line in shown(wide=True).splitlines()]
     assert row not in [line.split() for line in shown().splitlines()]
 

@@ -6,7 +6,7 @@ from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
-from bevel_tui.views.hosts.host_table import draw_table, list_check_problems, summarize_reachability
+from bevel_tui.views.hosts.host_table import draw_brief_table, draw_table, list_check_problems, summarize_reachability
 
 A, B, GATEWAY = "a.org.west.test", "b.org.west.test", "192.0.2.2"
 
@@ -91,12 +91,13 @@ def test_each_name_has_a_row_for_a_pod():
     ]
 
 
-@pytest.mark.parametrize("width", [40, 79, 200])
-def test_the_table_fits_and_names_the_domain_once(width):
-    table = draw_table(list_rows_by_origin([*healthy(A), *healthy(B)])["here"], Canvas(width))
+@pytest.mark.parametrize("draw", [draw_table, draw_brief_table])
+@pytest.mark.parametrize(("width", "has_full_names"), [(32, False), (79, True), (200, True)])
+def test_the_table_fits_and_has_full_hostnames_if_there_is_room(draw, width, has_full_names):
+    table = draw(list_rows_by_origin([*healthy(A), *healthy(B)])["here"], Canvas(width))
     lines = ["".join(text for text, _ in entry.line) for entry in table]
     assert max(map(len, lines)) <= width
-    assert "".join(lines).count("west.test") == 1
+    assert "".join(lines).count("west.test") == (3 if has_full_names else 1)
 
 
 @pytest.mark.parametrize(

@@ -140,6 +140,14 @@ def test_the_selected_link_s_hostnames_come_first_and_the_others_are_counted():
         return [strip_styles(line).split() for line in lines]
 
     assert [words[1] for words in preview(20) if words[0] == "to"] == ["north", "east", "west"]
-    title, _, *rows = preview(6)
-    assert (title[-3:], [words[0] for words in rows]) == (["2", "of", "6"], ["to", "orderer", "peer"])
+    _, _, *rows, hint = preview(6)
+    assert [words[1].split(".")[:2] for words in rows] == [["orderer", "north"], ["peer", "north"]]
+    assert " ".join(hint) == "and 4 more. Select another cluster to see them."
+    assert " ".join(preview(4)[-1]) == "and 5 more. Press Enter to scroll through them."
     assert preview(3) == []
+
+
+def test_failed_hostnames_are_counted_if_their_table_has_no_room():
+    grid = build_link_grid([host("failed", "a"), host("failed", "b"), host("ok", "c")], THREE)
+    names, hint = map(strip_styles, preview_hostnames(grid, grid.links["here", "west"], Canvas(78, 2)))
+    assert ("a.west" in names, "c.west" in names, hint) == (True, False, " Press Enter to list them.")
