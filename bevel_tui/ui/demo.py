@@ -108,8 +108,6 @@ class DemoApp(BevelApp):
         self._progress.has_stopped_node |= self._has_finding(_NODE_STOPPED)
         if self._progress.upgrade == "started" and self._has_finding(CHANGE_FAILED):
             self._progress.upgrade = "failed"
-        if self._progress.upgrade == "failed" and any(one.has_succeeded and not one.is_past for one in self.sessions):
-            self._show_dashboard()  # the rollback has finished, and the board shows the result
         has_fault = self._progress.upgrade == "started" or any(map(self._has_finding, (_NODE_STOPPED, CHANGE_FAILED)))
         is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not has_fault
         if not is_recovering:

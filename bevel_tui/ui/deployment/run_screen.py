@@ -231,7 +231,7 @@ class DeployScreen(BaseScreen):
         """Redraw the run if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
-        if self._is_finished_repair():  # the dashboard shows whether it has worked
+        if self._is_finished_remedy():  # the dashboard shows whether it has worked
             self.action_watch()
             return
         view = self.session.view
@@ -571,11 +571,12 @@ class DeployScreen(BaseScreen):
             with notify_errors(self.app):
                 await deployment.manage(self.app, self.session, choose_verb(verb, finished.open_items))
 
-    def _is_finished_repair(self) -> bool:
-        """Return whether this is a repair that a dashboard has started, and that has just succeeded."""
+    def _is_finished_remedy(self) -> bool:
+        """Return whether this is a repair or a rollback that a dashboard has started, and that has just succeeded."""
         session = self.session
-        is_repair = session.deployment is not None and session.deployment.options.repair
-        return is_repair and session.has_succeeded and not session.is_past and self._find_dashboard() is not None
+        options = session.deployment.options if session.deployment else None
+        is_remedy = options is not None and (options.repair or options.restores is not None)
+        return is_remedy and session.has_succeeded and not session.is_past and self._find_dashboard() is not None
 
     def _find_dashboard(self) -> Screen[None] | None:
         screens = reversed(self.app.screen_stack)
