@@ -17,8 +17,8 @@ import time
 from contextlib import suppress
 
 MILESTONES = {
-    "pipe": {"first line": "1. ", "client": "Client is writing", "healthy": "2. Cut off"},
-    "screens": {"first frame": "Demo 1/", "client": "Client is writing", "healthy": "The network is running"},
+    "pipe": {"first line": "1. ", "client": "client is writing", "healthy": "2. Cut off"},
+    "screens": {"first frame": "Demo 1/", "client": "client is writing", "healthy": "The network is running"},
 }
 
 

@@ -15,3 +15,5 @@ class ClientReport(BaseModel):
     write: str = ""
     block: int | None = None
     error: str = ""
+    #: the organization that runs the client, which the client itself does not know
+    owner: str = ""

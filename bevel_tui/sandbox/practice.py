@@ -9,7 +9,7 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.needed_ranges import admit_sandbox
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.probe_pod.job import ROLE
@@ -62,34 +62,36 @@ async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
 
 
 @asynccontextmanager
-async def _connect_first_cluster(network: Network, kubeconfig: str) -> AsyncIterator[KubeClient]:
-    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as first:
+async def _connect(cluster: Cluster, kubeconfig: str) -> AsyncIterator[KubeClient]:
+    async with await KubeClient.connect(cluster.context, kubeconfig) as client:
         try:
-            yield first
+            yield client
         except ApiError as error:
-            raise first.unusable(error) from error
+            raise client.unusable(error) from error
 
 
-async def start_client(network: Network, kubeconfig: str) -> None:
-    """Start a pod in the network's first cluster that keeps writing to the ledger.
+async def start_client(network: Network, kubeconfig: str, cluster: Cluster | None = None) -> None:
+    """Start a pod that keeps writing to the ledger, by default in the network's first cluster.
 
     `kubeconfig` must belong to a sandbox. If the ledger has no sample client, the pod exits without writing.
     """
     metadata = {"name": _CLIENT, "namespace": "default", "labels": {ROLE: f"{network.platform.type}-client"}}
     spec = {"restartPolicy": "Never", "containers": [{"name": _CLIENT, "image": _CLIENT}]}
-    async with _connect_first_cluster(network, kubeconfig) as client:
+    async with _connect(cluster or network.clusters[0], kubeconfig) as client:
         await client.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
         async for _, pod in client.watch("v1", "Pod", "default", fields=f"metadata.name={_CLIENT}"):
             if any(not status.waiting for status in Pod(pod).all_statuses):
                 return
 
 
-async def follow_client(network: Network, kubeconfig: str) -> AsyncGenerator[ClientReport]:
+async def follow_client(
+    network: Network, kubeconfig: str, cluster: Cluster | None = None
+) -> AsyncGenerator[ClientReport]:
     """Yield a report for the latest write of the client from `start_client`, and for each later one.
 
     Raise BevelError if the sandbox stops.
     """
-    async with _connect_first_cluster(network, kubeconfig) as client:
+    async with _connect(cluster or network.clusters[0], kubeconfig) as client:
         async for line in client.follow_logs("default", _CLIENT, _CLIENT, tail=1):
             if line.startswith("{"):
                 yield ClientReport.model_validate_json(line)

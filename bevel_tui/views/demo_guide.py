@@ -114,9 +114,10 @@ def _count_steps(progress: DemoProgress) -> int:
 def describe_client(report: ClientReport) -> str:
     """Return one line with the sample client's totals and its latest write."""
     totals = f"{report.committed:,} committed, {report.failed:,} failed"
+    client = f"{report.owner}'s client" if report.owner else "Client"
     if report.error:
-        return f"Client cannot write ({totals}): {report.error}"
-    return f"Client is writing ({totals}): {report.write}"
+        return f"{client} cannot write ({totals}): {report.error}"
+    return f"{client} is writing ({totals}): {report.write}"
 
 
 def format_client_line(report: ClientReport) -> str:

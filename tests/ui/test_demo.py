@@ -31,27 +31,34 @@ async def test_following_every_suggestion_ends_healthy():
         await follow(
             user,
             ("", "Demo 1/5"),
-            ("", "The network is running", "Healthy", "6, needs 4", "✓ Client is writing"),
+            ("", "The network is running", "Healthy", "6, needs 4", "✓ carrier's client is writing"),
         )
         open_items = app.screen.source.list_open_items(demo.network.name)
         assert [item.state for item in open_items if item.topic == "access"] == ["ok"]
         await follow(
             user,
             ("b", "✓ transfer(0x"),
-            ("ctrl+n", "The ledger survives", "Degraded", "✓ Client is writing"),
+            ("ctrl+n", "The ledger survives", "Degraded", "✓ carrier's client is writing"),
             ("ctrl+n", "It has caught up", "Healthy", ", 0 failed"),
-            ("ctrl+n", "Demo 3/5", "Down", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "Demo 3/5", "Down", "3 of 6, needs 4", "✗ carrier's client cannot write", "Undo manual changes"),
             ("a", "Repair network", "Not now"),
         )
         await press_yes(pilot)
         await follow(
             user,
-            ("", "an upgrade that goes wrong", "✓ The repair of", "Healthy", "6, needs 4", "✓ Client is writing"),
-            ("ctrl+n", "Press a to roll it back", "A change failed on", "✓ Client is writing"),
+            (
+                "",
+                "an upgrade that goes wrong",
+                "✓ The repair of",
+                "Healthy",
+                "6, needs 4",
+                "✓ carrier's client is writing",
+            ),
+            ("ctrl+n", "Press a to roll it back", "A change failed on", "✓ carrier's client is writing"),
             ("a", "Roll back demo", "Not now"),
         )
         await press_yes(pilot)
-        await follow(user, ("", "set up your own network", "Healthy", "6, needs 4", "✓ Client is writing"))
+        await follow(user, ("", "set up your own network", "Healthy", "6, needs 4", "✓ carrier's client is writing"))
         await pilot.press("q")
     assert app.return_value == 0
     assert not app.wants_wizard

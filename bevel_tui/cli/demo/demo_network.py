@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 
 from bevel_tui import api
@@ -37,6 +37,9 @@ class DemoNetwork:
         self._sandbox = sandbox
         self.network = parse(preset)
         self.isolated_cluster = self.network.clusters[-1]
+        # The firewall cuts off the last organization, and the failed upgrade keeps the first one from writing.
+        self._client_owner = self.network.organizations[1]
+        self._client_cluster = self.network.cluster(self._client_owner.cluster)
         self.kubeconfig = ""
         # The SDK reuses its processes, whereas a helm binary would start once for each release.
         helm = "sdk" if sdk_driver.is_available() and choose_driver.VARIABLE not in os.environ else None
@@ -52,12 +55,14 @@ class DemoNetwork:
 
     async def start_client(self) -> None:
         """Start the client of the deployed network, and slow down simulated time."""
-        await practice.start_client(self.network, self.kubeconfig)
+        await practice.start_client(self.network, self.kubeconfig, self._client_cluster)
         self._sandbox.result().set_speed(_SPEED)
 
-    def follow_client(self) -> AsyncGenerator[ClientReport]:
+    async def follow_client(self) -> AsyncGenerator[ClientReport]:
         """Yield a report for the client's latest write, and for each later one."""
-        return practice.follow_client(self.network, self.kubeconfig)
+        async with aclosing(practice.follow_client(self.network, self.kubeconfig, self._client_cluster)) as reports:
+            async for report in reports:
+                yield report.model_copy(update={"owner": self._client_owner.name})
 
     def watch(self) -> Watching:
         """Return a new watch of the network."""
