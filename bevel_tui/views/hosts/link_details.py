@@ -122,9 +122,9 @@ def _count_failed_hostnames(link: ClusterLink, canvas: Canvas) -> list[Line]:
 
 def _describe_hidden(hidden: Sequence[HostRow], selected: ClusterLink) -> str:
     """Count the hostnames that do not fit, and name the key that shows the first of them."""
-    is_selected = hidden[0].cluster == selected.target
-    key = "Press Enter to scroll through them." if is_selected else "Select another cluster to see them."
-    return f"and {len(hidden)} more. {key}"
+    if hidden[0].cluster == selected.target:
+        return f"and {len(hidden)} more. Press Enter to scroll through those in {selected.target}."
+    return f"and {len(hidden)} more. Select another cluster to see them."
 
 
 def filter_links(links: Iterable[ClusterLink], pattern: str, *, only_problems: bool) -> list[ClusterLink]:

@@ -143,7 +143,7 @@ def test_the_selected_link_s_hostnames_come_first_and_the_others_are_counted():
     _, _, *rows, hint = preview(6)
     assert [words[1].split(".")[:2] for words in rows] == [["orderer", "north"], ["peer", "north"]]
     assert " ".join(hint) == "and 4 more. Select another cluster to see them."
-    assert " ".join(preview(4)[-1]) == "and 5 more. Press Enter to scroll through them."
+    assert " ".join(preview(4)[-1]) == "and 5 more. Press Enter to scroll through those in north."
     assert preview(3) == []
 
 
