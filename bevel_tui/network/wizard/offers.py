@@ -15,6 +15,7 @@ from bevel_tui.network.wizard.answers import (
     SWITCH,
     Draft,
 )
+from bevel_tui.network.wizard.exposure import is_limited_to_ranges
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import Label, explain_term, find_label, read_review_texts
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
@@ -27,6 +28,11 @@ from bevel_tui.text.yaml_paths import YamlPath
 #: where labels.toml has the answers for a network that only pods can reach
 _POD_ACCESS = (SWITCH, "pod-reach")
 _CUTS_OFF_CLIENTS = "Running applications stop working until they have the token. To avoid that, take two steps."
+#: replaces the help that says that the ports are open
+_HELP_WITH_RANGES = {
+    "members": "Only your IP ranges can reach the ports",
+    "token": "Only your IP ranges; clients need a token",
+}
 #: the gateways' names after a verb
 _SHORT_TITLES = {"ambassador": "Ambassador", "gateway-api": "Gateway API"}
 
@@ -111,8 +117,9 @@ def offer_access(draft: Draft) -> Field:
     if draft.gateway == "none":  # ranges do not apply to node ports
         answers = [answer for answer in answers if answer != "ranges" or answer == draft.reach]
     labels = {answer: find_label(ACCESS, answer) for answer in answers}
-    if draft.needs_ranges and "members" in labels:
-        labels["members"] = labels["members"]._replace(help=find_label(ACCESS, "ranges").help)
+    for answer, help_text in _HELP_WITH_RANGES.items():
+        if answer in labels and is_limited_to_ranges(draft, answer):
+            labels[answer] = labels[answer]._replace(help=help_text)
     if "closing" in labels and draft.loaded_reach != "closing":
         labels["token"] = labels["token"]._replace(details=_CUTS_OFF_CLIENTS)
     consequence = read_review_texts().text("open_access", draft.platform) or labels["everyone"].help

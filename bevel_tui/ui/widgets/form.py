@@ -46,6 +46,8 @@ _INSTRUCTIONS = {
 }
 #: A (state, text) pair, where the state is from `state_labels`
 Note = tuple[str, str]
+#: More advanced settings than this are counted instead of named.
+_MAX_NAMED_SETTINGS = 2
 _PLACEHOLDERS = {
     "secret": "env:NAME or file:/path",
     "list": "comma-separated values",
@@ -61,14 +63,15 @@ class More(Widget, can_focus=True):
     class Toggled(Message):
         """Posted when the user toggles the advanced settings."""
 
-    def __init__(self, count: int, opened: bool) -> None:
+    def __init__(self, labels: Sequence[str], opened: bool) -> None:
         super().__init__()
-        self.count = count
+        can_name = 0 < len(set(labels)) == len(labels) <= _MAX_NAMED_SETTINGS
+        self._summary = f": {', '.join(labels)}" if can_name else f" ({len(labels)})"
         self.opened = opened
         with_help(self, "The defaults for these settings are fine for most test networks.")
 
     def render(self) -> Content:
-        label = "Hide advanced settings" if self.opened else f"Advanced settings ({self.count})"
+        label = "Hide advanced settings" if self.opened else f"Advanced settings{self._summary}"
         kind = "bold $block-cursor-foreground on $block-cursor-background" if self.has_focus else "$primary"
         return Content.styled(f"{'▾' if self.opened else '▸'} {label}", kind)
 
@@ -408,7 +411,7 @@ class Form(VerticalScroll, can_focus=False):
         ]
         hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in self._revealed]
         if hidden or (self._opened and widgets):
-            widgets.append(More(len(hidden), self._opened))
+            widgets.append(More([field.label for field in hidden], self._opened))
         return widgets
 
     def _group_into_cards(self) -> list[tuple[Content, list[Field]]]:

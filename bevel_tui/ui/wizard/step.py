@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.text.yaml_paths import YamlPath
+from bevel_tui.ui.wizard.access import AccessEditScreen, AccessPage
 from bevel_tui.ui.wizard.clusters import ClustersScreen
 from bevel_tui.ui.wizard.member_row import MemberRowScreen
 from bevel_tui.ui.wizard.names import NamesEditScreen, NamesScreen
@@ -30,4 +31,6 @@ def create_step_screen(
     screen_class: type[QuestionScreen] = EditScreen if editing else QuestionScreen
     if section_id == "names":
         screen_class = NamesEditScreen if editing else NamesScreen
+    elif section_id == "access":
+        screen_class = AccessEditScreen if editing else AccessPage
     return screen_class(setup, create_step_screen, section_id, focus=focus)

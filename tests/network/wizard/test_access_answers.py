@@ -13,6 +13,8 @@ from bevel_tui.network.needed_ranges import RANGES_PATH
 from bevel_tui.network.save import dump
 from bevel_tui.network.wizard import offers, questions
 from bevel_tui.network.wizard.answers import ACCESS, GATEWAY_CHOICE, Draft
+from bevel_tui.network.wizard.exposure import describe_exposure
+from bevel_tui.plan.forecast import forecast_new_network
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.chain_ids import RANDOM_CHAIN_IDS
 from bevel_tui.records.survey import SurveyRow
@@ -150,3 +152,26 @@ def test_a_running_network_without_a_gateway_can_choose_its_access(name, answer,
     draft.set(ACCESS, answer)
     edited = deploy_saved(draft, running)
     assert (edited.access, list_unchosen_ways(edited)) == (access, [])
+
+
+@pytest.mark.parametrize(
+    ("ledger", "answer"),
+    [
+        *(("fabric", answer) for answer in ("members", "ranges", "everyone")),
+        *(("besu", answer) for answer in ("token", "ranges", "no-rpc", "everyone")),
+    ],
+)
+def test_the_description_of_an_answer_agrees_with_its_plan(ledger, answer):
+    draft = propose(ledger)
+    draft.set(ACCESS, answer)
+    draft.set(RANGES_PATH, RANGES if answer == "ranges" else None)
+    facts = describe_exposure(draft, answer)
+    forecast = forecast_new_network(deploy_saved(draft))
+    network = forecast.network
+    assert facts["Ports"].startswith("Any address") == (not network.exposure.source_ranges)
+    if ledger == "fabric":
+        has_metrics = any("/metrics" in endpoint.paths for endpoint in forecast.plan.endpoints)
+        assert facts["Metrics"].startswith("Anyone") == has_metrics
+    else:
+        assert facts["Clients"].startswith("Anyone") == (network.exposure.rpc == "public")
+        assert ("allowlist" in facts["Nodes"]) == network.platform.has_node_allowlist
