@@ -65,7 +65,7 @@ def open_wizard_of(company, sandbox, folder, monkeypatch):
 async def make_member_row(app, setup, size):
     async with run_app(app, size) as pilot:
         member = Operator(pilot)
-        await member.press("down", "down", "enter", until="make your row")
+        await member.press("down", "down", "enter", until="Create your row")
         member.look("join")
         await member.press("r", until="● ready")
         await member.press("enter", "enter", until="Who are you")
@@ -94,7 +94,7 @@ async def write_shared_file(founder, row, exchange):
     founder.look("founder-exchange")
     await founder.press("enter", "enter", until="Ready to deploy")
     founder.look("founder-review")
-    await founder.press("ctrl+n", until="Write the file")
+    await founder.press("ctrl+n", until="Create the key, and write the file")
     founder.look("founder-asks")
     await founder.press("w", "enter", until="The file is ready to send")
     founder.look("founder-file")
@@ -114,7 +114,7 @@ async def test_two_companies_deploy_besu_from_separate_homes(size, tmp_path, mon
             async with run_app(app, size) as pilot:
                 member = Operator(pilot)
                 await member.press(until="waits for the founder's file" if size[0] < 100 else "Draft")
-                await member.press("enter", until="Your row is ready")
+                await member.press("enter", until="Open trade-for-members.yaml")
                 member.look("member-continues")
                 await member.press("f")
                 await member.enter("received.yaml", "enter", until="Ready to deploy")

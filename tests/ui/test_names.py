@@ -90,22 +90,55 @@ async def test_a_members_row_outlasts_a_failure_and_a_restart(failures, monkeypa
         assert_shows(pilot, "Open the founder's file")
         await press(pilot, "r")
         await settle(pilot)
-        assert_shows(pilot, row.format())
+        assert_shows(pilot, "Send this line to the founder", f"key={row.key}", "Copy the row")
 
 
-async def test_without_its_draft_a_member_says_who_and_where_it_is(failures, monkeypatch, tmp_path):
+async def found_network(path):
+    """Write the file for a member whose row has `OTHER_KEY`, and return the founder's wizard."""
     founder = Setup()
     founder.draft.pick(["acme-prod"])
     add_rows(founder.draft, format_row("besu-network"))
     founder.draft.set(("clusters", 0, "domain"), "acme.example.com")
     founder.draft.set(("consortium", "exchange", "git"), "git@git.example.com:exchange.git")
-    path = tmp_path / "received.yaml"
     await consortium.write_shared_file(founder, path)
+    return founder
+
+
+async def test_a_renamed_founder_is_told_of_its_new_key(failures, tmp_path):
+    founder = await found_network(tmp_path / "sent.yaml")
+    founder.draft.set(("organizations", 0, "name"), "apex")
+    assert consortium.must_send_file(founder)
+    text = consortium.describe_sending(founder, founder.draft.evaluate().network)
+    assert "in namespace apex-bes of context acme-prod" in text
+
+
+async def test_a_file_without_the_key_from_the_members_row_is_refused(failures, monkeypatch, tmp_path):
+    path = tmp_path / "besu-network-for-members.yaml"
+    await found_network(path)
+    path.write_text(path.read_text().replace(OWN_KEY, SigningKey.generate().public_keys[0]))
+    app, setup = open_wizard(monkeypatch, tmp_path, CONTEXTS)
+    setup.begin_joining()
+    setup.draft.pick(["globex-prod"])
+    setup.draft.set(("clusters", 0, "domain"), "globex.example.org")
+    await consortium.create_member_key(setup)
+    with pytest.raises(BevelError) as refusal:
+        consortium.find_membership(setup, consortium.load_shared_file(path))
+    assert refusal.value.code == Code.SIGNING_KEY
+    async with run_app(app, (80, 24)) as pilot:
+        await press(pilot, "home", "enter", "f", "enter")
+        assert_shows(pilot, "does not have the signing key of globex")
+
+
+async def test_without_its_draft_a_member_says_who_and_where_it_is(failures, monkeypatch, tmp_path):
+    path = tmp_path / "received.yaml"
+    founder = await found_network(path)
     assert path.read_text() == dump_shared(founder.draft.evaluate().network)
     app, setup = open_wizard(monkeypatch, tmp_path, CONTEXTS)
     async with run_app(app, (80, 24)) as pilot:
         open_preset(app, setup, path)
-        await press(pilot, "enter", "down", "enter")
+        await settle(pilot)
+        assert_shows(pilot, "Have you sent your row?")
+        await press(pilot, "enter", "enter", "down", "enter")
         await settle(pilot)
         assert_shows(pilot, "globex globex globex.example.org globex-prod", "acme.example.com another company")
         assert not consortium.must_send_file(setup)

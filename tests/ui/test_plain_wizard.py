@@ -195,8 +195,11 @@ def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -
 
 @pytest.mark.parametrize("has_draft", [True, False])
 def test_a_member_and_a_founder_set_up_a_consortium(has_draft, setup: Setup, monkeypatch) -> None:
+    created = []
+
     async def create_signing_keys(network, _change, _options):
         names = [one.name for one in network.organizations if one.managed]
+        created.append(names)
         return [OrganizationKey(name, SigningKey.generate().public_keys[0], True, False) for name in names]
 
     monkeypatch.setattr(api, "create_signing_keys", create_signing_keys)
@@ -210,19 +213,27 @@ def test_a_member_and_a_founder_set_up_a_consortium(has_draft, setup: Setup, mon
         ("Domain", "east.acme.org"),
         ("Repository", "git@git.acme.org:exchange.git"),
         ("next?", "save"),
+        ("Create the key?", False),
+        ("next?", "save"),
+        ("Create the key?", True),
     )
-    founders_copy = load.load(str(plain.run(Setup(), founder, sandbox=True).path))
+    founders_path = plain.run(Setup(), founder, sandbox=True).path
+    founders_copy = load.load(str(founders_path))
+    assert (founder.asked.count("Create the key?"), created) == (2, [["west"], ["east"]])
     if not has_draft:
         setup.drafts.remove(setup.draft_id)
     member = Person(
         ("want to do?", "join"),
         ("Where do you start", "file"),
-        ("Preset file or", "besu-network-for-members.yaml"),
+        ("The founder's file", str(founders_path)),
+        ("The founder's file", "besu-haproxy"),
+        ("The founder's file", "besu-network-for-members.yaml"),
         ("Which organization", "west"),
         ("Which context", "west-admin"),
         ("Preset file", "own.yaml"),
     )
     own_copy = load.load(str(plain.run(Setup(), member, sandbox=True).path))
+    assert ["is not the founder's file" in refusal for refusal in member.refused] == [True, True]
     assert ("Which organization is yours?" in member.asked) != has_draft
     assert [cluster.context for cluster in own_copy.clusters] == ["", "west-admin"]
     assert [one.managed for one in own_copy.organizations] == [False, True]

@@ -110,7 +110,7 @@ START_ENTRIES: dict[str, StartEntry] = {
     "local": StartEntry(_NEW, "On this machine", "Real nodes in kind clusters"),
     "open": StartEntry(_NEW, "From a preset", "Your saved answers, or an example"),
     "import": StartEntry(_NEW, "From network.yaml", "Bevel's playbook input file"),
-    "join": StartEntry("Join a network", "Make your row", "Another company founds the network"),
+    "join": StartEntry("Join a network", "Create your row", "You were invited by another company"),
     "adopt": StartEntry(_RUNNING, "Adopt from another tool", "Deployed with Helm, Flux or Ansible"),
     "restore": StartEntry(_RUNNING, "Restore a backup", "Keys and data, even into a new cluster"),
 }

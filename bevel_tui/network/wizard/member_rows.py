@@ -13,6 +13,7 @@ from pydantic import ValidationError
 
 from bevel_tui.network.free_names import free_name
 from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.choices import name_gateway
 from bevel_tui.network.wizard.name_rows import has_domains
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
@@ -113,10 +114,14 @@ def add_rows(draft: Draft, text: str) -> str:
         )
     if draft.find_answer(("consortium", "id")) is None:
         draft.set(("consortium", "id"), str(uuid.uuid4()))
+    earlier_gateway = draft.gateway
     for row in new_rows:
         cluster = _describe_cluster(row, free_name(row.cluster, draft.list_names("clusters")))
         draft.add_partner(cluster, {"name": row.organization, "signing_key": row.signing_key})
-    return f"Added {join_names([row.organization for row in new_rows])}."
+    added = f"Added {join_names([row.organization for row in new_rows])}."
+    if draft.gateway == earlier_gateway:
+        return added
+    return f"{added} To reach each other, the clusters now get {name_gateway(draft.gateway)}."
 
 
 def _check_row(draft: Draft, row: MemberRow, keys: dict[str, str | None]) -> None:

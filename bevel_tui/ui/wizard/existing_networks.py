@@ -18,6 +18,7 @@ from bevel_tui.network import shipped
 from bevel_tui.network.wizard.shared_preset import needs_operator
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.widgets.dialog import CLOSE, DialogButton, show_choice_dialog, show_dialog, show_errors
+from bevel_tui.ui.wizard.consortium import load_shared_file
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.joining import choose_membership
 from bevel_tui.ui.wizard.session import Setup
@@ -46,10 +47,14 @@ def ask_for_preset(app: App[int], setup: Setup) -> None:
     show_dialog(app, FileDialog("Open a preset", "", saving=False, names=presets), partial(open_preset, app, setup))
 
 
-def ask_for_shared_file(app: App[int], setup: Setup) -> None:
+def ask_for_shared_file(app: App[int], setup: Setup, suggestion: str = "") -> None:
     """Let a member open the file that a consortium's founder has sent."""
-    dialog = FileDialog("Open the founder's file", "", saving=False, names=_find_presets())
-    show_dialog(app, dialog, partial(open_preset, app, setup))
+
+    def open_file(path: Path) -> None:
+        with show_errors(app):
+            choose_membership(app, setup, load_shared_file(path), partial(_open_review, app, setup))
+
+    show_dialog(app, FileDialog("Open the founder's file", suggestion, saving=False, names=_find_presets()), open_file)
 
 
 def _find_presets() -> dict[str, str]:

@@ -23,9 +23,7 @@ from bevel_tui.ui.wizard.step_screen import StepScreen
 
 #: The key is the row's longest word, and must never be broken.
 _ROW_WIDTH = 72
-_WAITING = (
-    "The founder sends back a file. You can quit meanwhile. When it arrives, run bevel-tui and continue this draft."
-)
+_KEY_PURPOSE = "The key signs what your deployments send to the other companies."
 
 
 class MemberRowScreen(StepScreen):
@@ -34,15 +32,19 @@ class MemberRowScreen(StepScreen):
     section_id = "row"
     min_width_for_side_preview = 150  # the key must fit on one line
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Create the key, and then copy the row"),
-        Binding("enter", "next", show=False, id="choice.open"),
+        Binding("ctrl+n", "next", "Next", show=False, id="wizard.next", tooltip="Create the key, or copy the row"),
+        Binding("enter", "create_key", "Create the key", id="choice.open"),
+        Binding("enter", "copy_row", "Copy the row", id="choice.open"),
     ]
 
     def content(self) -> ComposeResult:
-        with with_help(
-            VerticalScroll(id="row-page"), "Your cluster keeps the private key. Only the public one is sent."
-        ):
-            yield Card("Your row", Static(id="member-row"))
+        with with_help(VerticalScroll(id="row-page"), "The private key stays in your cluster."):
+            yield Card("Create your signing key", Static(id="key-offer"), id="key-card")
+            yield Static(id="key-result", classes="with-row")
+            box = Static(id="member-row", classes="with-row")
+            box.border_title = "Send this line to the founder"
+            yield box
+            yield Static(id="row-advice", classes="with-row")
 
     def on_mount(self) -> None:
         self.set_focus(self.query_one("#row-page"))
@@ -50,49 +52,72 @@ class MemberRowScreen(StepScreen):
     async def answered(self, path: YamlPath) -> None:
         self.show_answers()
 
+    def _find_row(self) -> MemberRow | None:
+        return None if self.draft.evaluate().errors else make_row(self.draft)
+
     def show_answers(self) -> None:
         super().show_answers()
-        row = None if self.draft.evaluate().errors else make_row(self.draft)
-        self.query_one("#member-row", Static).update(self._draw_offer() if row is None else _draw_row(row))
+        self.header.heading = "Join a network"
+        row = self._find_row()
+        self.set_class(row is not None, "-has-row")
         self.query_one("#button-next", Static).update("Create the key ›" if row is None else "Copy the row ›")
+        self.refresh_bindings()
+        if row is None:
+            self.query_one("#key-offer", Static).update(self._draw_offer())
+            return
+        result = f"✓ The signing key of {row.organization} is in context {self.draft.contexts[0]}."
+        lines = textwrap.wrap(row.format(), _ROW_WIDTH, break_long_words=False, break_on_hyphens=False)
+        self.query_one("#key-result", Static).update(Content.styled(result, "$success"))
+        self.query_one("#member-row", Static).update(Content("\n".join(lines)))
+        self.query_one("#row-advice", Static).update(_draw_advice(row))
 
     def _draw_offer(self) -> Content:
-        errors = self.draft.evaluate().errors
-        if errors:
-            return Content.assemble((f"✗ {errors[0].message}\n\n", "$error"), "Press Esc to go back and correct it.")
-        organization = self.draft.get(("organizations", 0, "name"))
+        validation = self.draft.evaluate()
+        if validation.network is None:
+            message = f"✗ {validation.errors[0].message}\n\n"
+            return Content.assemble((message, "$error"), "Press Esc to go back and correct it.")
+        location = consortium.locate_key(validation.network, validation.network.organizations[0])
+        outdated = "! Your answers have changed, so the founder needs a new row.\n\n" if self.draft.key_place else ""
         return Content.assemble(
-            f"{consortium.ROW_PURPOSE}\n\n",
-            ("1 Press Enter to create the key", "bold $primary"),
-            f" of {organization}, in context {self.draft.contexts[0]}.\n",
-            "  It signs what your deployments send to the other companies.\n",
-            "  Only its namespace and Secret are created. An existing key is kept.\n\n",
-            (
-                "2 Send the row to the founder.\n\n3 Open the file that comes back, and deploy your nodes.",
-                "$text-muted",
-            ),
+            (outdated, "$warning"),
+            ("Press Enter to create the key.", "bold $primary"),
+            "\nThis creates only two objects, in context ",
+            (location.context, "bold"),
+            ":\n\n  Namespace  ",
+            (location.namespace, "bold"),
+            "\n  Secret     ",
+            (location.secret, "bold"),
+            f"\n\n{_KEY_PURPOSE}\nAn existing key is kept.\n\n",
+            ("Next, ", "bold"),
+            "you get your row: the line of text to send to the founder.",
         )
 
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action in ("create_key", "copy_row"):
+            return (self._find_row() is None) == (action == "create_key")
+        return super().check_action(action, parameters)
+
     def action_next(self) -> None:
-        """Create the key, or offer to copy the row once it has one."""
-        row = make_row(self.draft)
-        if row is None or self.draft.evaluate().errors:
-            self._create_key()
+        if self._find_row() is None:
+            self.action_create_key()
         else:
-            self.app.push_screen(CopyDialog((f"Row of {row.organization}", row.format())))
+            self.action_copy_row()
 
     @activity("Creating the signing key")
-    async def _create_key(self) -> None:
+    async def action_create_key(self) -> None:
         with show_errors(self.app):
             await consortium.create_member_key(self.setup)
             self.show_answers()
 
+    def action_copy_row(self) -> None:
+        if row := self._find_row():
+            self.app.push_screen(CopyDialog((f"Row of {row.organization}", row.format())))
 
-def _draw_row(row: MemberRow) -> Content:
-    lines = textwrap.wrap(row.format(), _ROW_WIDTH, break_long_words=False, break_on_hyphens=False)
+
+def _draw_advice(row: MemberRow) -> Content:
     return Content.assemble(
-        (f"✓ The signing key of {row.organization} is in your cluster.\n\n", "$success"),
-        ("\n".join(lines), "bold"),
-        ("\n\nPress Enter to copy or save it. ", "bold $primary"),
-        f"{consortium.ROW_ADVICE}\n\n{_WAITING}",
+        ("Press Enter to copy the row.\n", "bold $primary"),
+        f"{consortium.ROW_ADVICE}\n\nThe founder sends back ",
+        (str(consortium.name_shared_file(row.network)), "bold"),
+        f'. You can quit now.\nWhen the file arrives, run bevel-tui and open the draft "{row.network}".',
     )

@@ -20,8 +20,9 @@ from typing import Literal
 from bevel_tui import api
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import member_rows, questions, tables
-from bevel_tui.network.wizard.answers import place
+from bevel_tui.network.wizard.answers import ACCESS, place
 from bevel_tui.network.wizard.choices import START_ENTRIES
+from bevel_tui.network.wizard.exposure import describe_exposure
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import (
     FOLDED,
@@ -221,7 +222,7 @@ class PlainWizard:
             try:
                 read(read_typed_path(text))
             except BevelError as error:
-                return " ".join((error.message, *error.details[:2]))
+                return " ".join(filter(None, (error.message, *(error.details[:2] or [str(error.remedy)]))))
             return True
 
         return read_typed_path(self.ask.text(question, default, validate))
@@ -230,8 +231,7 @@ class PlainWizard:
         path = self._ask_file("Preset file or example name", "", lambda path: api.load(str(path)))
         network = api.load(str(path))
         if needs_operator(network):
-            membership = consortium.find_membership(self.setup, network) or self._ask_membership(network)
-            consortium.join_network(self.setup, network, membership)
+            self._join_network(network)
         else:
             self.setup.begin(network, path if path.is_file() else None)
 
@@ -261,29 +261,42 @@ class PlainWizard:
     # ------------------------------------------------------------ a consortium
 
     def _choose_joining(self) -> None:
-        self.ask.write_line(consortium.ROW_PURPOSE)
-        choices = [("row", "Make your row for the founder"), ("file", "Open the founder's file")]
+        for number, (step, explanation) in enumerate(consortium.JOINING_STEPS, start=1):
+            self.ask.write_line(f"Step {number}: {step} {explanation}")
+        choices = [("row", "Create your row"), ("file", "Open the founder's file")]
         if self.ask.choice("Where do you start?", choices, "row") == "row":
             self.setup.begin_joining()
         else:
-            self._open_preset()
+            path = self._ask_file("The founder's file", "", consortium.load_shared_file)
+            self._join_network(consortium.load_shared_file(path))
+
+    def _join_network(self, network: Network) -> None:
+        membership = consortium.find_membership(self.setup, network) or self._ask_membership(network)
+        consortium.join_network(self.setup, network, membership)
 
     def _make_member_row(self) -> WizardOutcome:
         self._ask_steps()
         draft = self.setup.draft
-        while draft.evaluate().errors:
+        while (network := draft.evaluate().network) is None:
             self.ask.write_line(f"Error: {draft.evaluate().errors[0].message}")
             self._ask_steps()
-        if self.ask.confirm(f"Create your signing key in {draft.contexts[0]}? An existing one is kept.", True):
+        location = consortium.locate_key(network, network.organizations[0])
+        self.ask.write_line(f"\nYour row needs a signing key: {location.describe()}. An existing key is kept.")
+        if self.ask.confirm("Create the key?", True):
             asyncio.run(consortium.create_member_key(self.setup))
         if row := member_rows.make_row(draft):
-            self.ask.write_line(f"\n{consortium.ROW_ADVICE}\n")
+            self.ask.write_line("\nSend this line to the founder:\n")
             self.ask.write_unwrapped(row.format())
-            self.ask.write_line("\nWhen the founder's file arrives, run this again and choose Join a network.")
+            self.ask.write_line(f"\n{consortium.ROW_ADVICE}")
+            name = consortium.name_shared_file(row.network)
+            self.ask.write_line(f"When {name} arrives, run this again and choose Join a network.")
+        else:
+            self.ask.write_line("Nothing was created.")
         return WizardOutcome("left")
 
     def _ask_membership(self, network: Network) -> consortium.JoiningMember:
         names, contexts = consortium.list_membership_choices(self.setup, network)
+        self.ask.write_line(consortium.describe_unknown_member(network))
         organization = self.ask.choice(consortium.ORGANIZATION_QUESTION, [(name, name) for name in names], "")
         question = consortium.CONTEXT_QUESTION.format(organization=organization)
         context = self.ask.choice(question, [(name, name) for name in contexts], "")
@@ -295,7 +308,7 @@ class PlainWizard:
         if draft.is_joining or self._sandbox or self.setup.is_local:
             return
         had_domains = has_domains(draft)
-        self.ask.write_line(f"  Another company with its own cluster sends you its row. {consortium.ROW_SOURCE}")
+        self.ask.write_line(f"  To add a company that runs its own cluster, paste its row. {consortium.ROW_SOURCE}")
         while text := self.ask.text("  Another company's row (Enter for none)", "", lambda _: True).strip():
             try:
                 self.ask.write_line(f"  {member_rows.add_rows(draft, text)}")
@@ -306,8 +319,10 @@ class PlainWizard:
 
     def _write_shared_file(self, network: Network) -> bool:
         """Write the file for the other companies, and return whether that has succeeded."""
-        self.ask.write_line(consortium.describe_sending(network))
-        path = self._ask_path("File to send", consortium.name_shared_file(network))
+        self.ask.write_line(consortium.describe_sending(self.setup, network))
+        if consortium.may_create_keys(self.setup, network) and not self.ask.confirm("Create the key?", False):
+            return False
+        path = self._ask_path("File to send", consortium.name_shared_file(network.name))
         try:
             asyncio.run(consortium.write_shared_file(self.setup, path))
         except BevelError as error:
@@ -367,6 +382,8 @@ class PlainWizard:
             draft.set(field.path, answer or None)
             if details := field.describe(answer).details:
                 self.ask.write_line(f"  {details}")
+            for part, sentence in describe_exposure(draft, answer).items() if field.path == ACCESS else ():
+                self.ask.write_line(f"  {part}: {sentence}")
         else:
             hint = {"secret": " (env:NAME or file:/path)", "list": " (separated by commas)"}.get(field.kind, "")
             self.ask.text(f"{label}{hint}", current_answer, partial(self._store_answer, section, field, current_answer))

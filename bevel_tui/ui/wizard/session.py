@@ -541,6 +541,11 @@ class Setup:
         return all(row and row.simulated for row in rows)
 
     @property
+    def needs_confirmation(self) -> bool:
+        """Whether to ask before a deployment. Only a saved preset for simulated clusters is deployed right away."""
+        return self.dirty or not self.is_simulated
+
+    @property
     def is_running(self) -> bool:
         """Whether a network with the draft's name already exists in the selected clusters."""
         rows = (self.rows[context] for context in self.draft.contexts if context in self.rows)

@@ -60,7 +60,6 @@ _TITLE_WIDTH = 17
 class _Entry(NamedTuple):
     """A fixed entry on the home screen. `help` is shown beside the title, and `details` in the preview."""
 
-    sign: str
     title: str
     help: str
     details: tuple[str, ...]
@@ -68,22 +67,22 @@ class _Entry(NamedTuple):
 
 _ENTRIES = {
     "new": _Entry(
-        "+", "New network", "In your clusters, on this machine, or simulated",
+        "New network", "In your clusters, on this machine, or simulated",
         ("Choose the clusters, a ledger and a gateway, and say who runs where.",
-         "Nothing changes until you review and confirm.", "If you quit, your answers are saved as a draft."),
+         "Nothing changes in your clusters until you confirm.", "If you quit, your answers are saved as a draft."),
     ),
     "import": _Entry(
-        "↓", "Import", "A preset, network.yaml, backup or running network",
+        "Import", "A preset, network.yaml, backup or running network",
         ("Open your own preset or an example, or convert Bevel's network.yaml.",
          "Restore a backup, or adopt a network from Helm, Flux or Ansible."),
     ),
     "join": _Entry(
-        "→", "Join a network", "One that another company founds",
-        ("First send the founder your row: your name, domain and public key.",
+        "Join a network", "You were invited by another company",
+        ("First send that company your row, which is your request to join.",
          "Then open the file that comes back, and deploy your own nodes."),
     ),
     "demo": _Entry(
-        "?", "Take the tour", "Deploy, break and repair a simulated network",
+        "Take the tour", "Deploy, break and repair a simulated network",
         ("Deploy a network to three simulated clusters and repair an outage.",
          "The tour takes a few minutes and needs no clusters or containers."),
     ),
@@ -172,8 +171,7 @@ class StartScreen(BaseScreen):
     def _draw_entry(self, entry: _Entry) -> Content:
         """Render a fixed entry. On narrow terminals, the help text goes beside the title."""
         help_text = entry.help if self.app.size.width < 100 else ""
-        sign = (f"  {entry.sign} ", "bold $primary")
-        return Content.assemble(sign, entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
+        return Content.assemble(("  • ", "$primary"), entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
 
     def _draw_row(self, sign: str, name: str, state: str, colour: str, *, remark: str, action: str) -> Content:
         """Render a network or draft.
@@ -585,29 +583,18 @@ class StartScreen(BaseScreen):
             self._open_steps("clusters")
 
     def _offer_founders_file(self, show_row: Callable[[], None]) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
-        from bevel_tui.ui.wizard.existing_networks import ask_for_shared_file
+        from bevel_tui.ui.wizard.invitation import offer_founders_file
 
-        text = "Your row is ready. Once the founder has added it, you get a file to deploy."
-        open_file = DialogButton("f", "Open the founder's file", partial(ask_for_shared_file, self.app, self.setup))
-        show_choice_dialog(self.app, "Join a network", text, open_file, DialogButton("r", "Show your row", show_row))
+        offer_founders_file(self.app, self.setup, show_row)
 
     def _offer_joining(self) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
-        from bevel_tui.ui.wizard.consortium import ROW_PURPOSE
-        from bevel_tui.ui.wizard.existing_networks import ask_for_shared_file
+        from bevel_tui.ui.wizard.invitation import offer_joining
 
         def make_row() -> None:
             self.setup.begin_joining()
             self._open_steps("clusters")
 
-        text = (
-            f"{ROW_PURPOSE} The founder adds it to the network, and sends back a file that you deploy.\n\n"
-            "Ask the founder for the network's name and its ledger. Nobody shares a kubeconfig."
-        )
-        first = DialogButton("r", "First: make your row for the founder", make_row)
-        second = DialogButton("f", "Then: open the founder's file", partial(ask_for_shared_file, self.app, self.setup))
-        show_choice_dialog(self.app, "Join a network", text, first, second)
+        offer_joining(self.app, self.setup, make_row)
 
     def _list_imports(self) -> list[str]:
         can_restore = self.setup.hooks.dashboard is not None and self._has_clusters

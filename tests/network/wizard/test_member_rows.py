@@ -42,7 +42,8 @@ def complete(ledger="besu"):
 def test_a_row_replaces_the_second_proposed_organization_and_adds_the_exchange():
     draft = found()
     quoted = textwrap.indent(textwrap.fill(ROW.format(), 40, break_long_words=False, break_on_hyphens=False), "> ")
-    assert add_rows(draft, f"Hello,\n{quoted}\nRegards") == "Added globex."
+    remark = add_rows(draft, f"Hello,\n{quoted}\nRegards")
+    assert remark == "Added globex. To reach each other, the clusters now get HAProxy Ingress."
     assert (draft.list_names("organizations"), draft.contexts) == (["acme", "globex"], ("acme-prod",))
     assert [step.id for step in questions.list_steps(draft)][3:] == ["names", "exchange", "access", "review"]
     assert {problem.code for problem in draft.evaluate().errors} == {"domain-missing", "exchange-missing"}
