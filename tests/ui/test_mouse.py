@@ -37,7 +37,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
         monkeypatch, tmp_path, map(ready_context, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed)
     )
     async with run_app(app, size) as pilot:
-        await click(pilot, "+ New network")
+        await click(pilot, "• New network")
         for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
             await click(pilot, box)
         assert (get_current_step(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
@@ -65,7 +65,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
             next_step,
         ):
             await click(pilot, text)
-        await click(pilot, "Save your answers as a preset file")
+        await click(pilot, "Save your answers as")
         await click(pilot, "enter Save")
     network = deployed.calls[0][0]
     assert network == load.load("fabric-network.yaml")
@@ -77,7 +77,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
 async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
     async with run_app(app, (80, 24)) as pilot:
-        await click(pilot, "+ New network")
+        await click(pilot, "• New network")
         await click(pilot, "Review")
         await click(pilot, "Keys  ")
         before = setup.draft.document()

@@ -188,17 +188,17 @@ def open_real_wizard(monkeypatch, folder, contexts):
     return app, setup
 
 
-async def test_the_tasks_are_beside_the_answers_or_else_counted_on_their_tab(monkeypatch, tmp_path):
+async def test_the_tasks_are_beside_the_answers_or_else_named_beside_their_tab(monkeypatch, tmp_path):
     app, setup = open_real_wizard(monkeypatch, tmp_path, CONTEXTS[:2])
     async with run_app(app, (120, 36)) as pilot:
         await open_review(pilot, setup)
-        assert_shows(pilot, "1 Open TCP 443", "*.west.acme.org")
+        assert_shows(pilot, "1 Open inbound TCP 443", "*.west.acme.org")
         assert read_screen(app).count("stops") == 1, "the review says each fact once"
         await pilot.resize_terminal(80, 24)
         await settle(pilot)
-        assert_shows(pilot, "3 Summary: 2 things for you to do")
+        assert_shows(pilot, "3 Summary To do: open ports, create DNS records")
         await press(pilot, "3")
-        assert_shows(pilot, "1 Open TCP 443", "*.west.acme.org")
+        assert_shows(pilot, "1 Open inbound TCP 443", "*.west.acme.org")
 
 
 async def test_the_confirmation_names_each_context_without_scrolling(monkeypatch, tmp_path):

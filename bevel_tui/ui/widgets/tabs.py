@@ -33,13 +33,15 @@ class _Tabs(Widget):
 
     _titles: tuple[str, ...] = ()
 
-    def show_tabs(self, names: Sequence[str], active: int | None) -> None:
-        """Draw the tab titles in the border, highlighting the tab at index `active`."""
+    def show_tabs(self, names: Sequence[str], active: int | None, reminder: str = "") -> None:
+        """Draw the tab titles in the border, highlighting the tab at index `active`. A `reminder` follows them."""
         self._titles = tuple(f" {number} {name} " for number, name in enumerate(names, start=1))
         parts = [
             Content.styled(title, "bold reverse" if index == active else "$error" if "✗" in title else "$text-muted")
             for index, title in enumerate(self._titles)
         ]
+        if reminder:
+            parts.append(Content.styled(f"{reminder} ", "bold $warning"))
         title = Content(" ").join(parts)
         if self.border_title != title:
             self.border_title = title

@@ -39,12 +39,11 @@ from bevel_tui.ui.wizard.step_screen import StepScreen
 
 _COLUMNS = ("context", "organization", "cluster", "domain")
 _TITLES = ("Context", "Organization", "Cluster name", "Domain")
-_PASTE_HELP = (
-    "Tell each company the network's name and ledger, which it needs for its row. It then deploys its own nodes."
-)
+_PASTE_HELP = f"Tell the company the network's name and ledger. {ROW_SOURCE} Paste it here."
 #: The lines of the page without the table's rows and the preview
-_OTHER_LINES = 18
-_OTHER_LINES_IF_TALL = 24
+_OTHER_LINES = 20
+_OTHER_LINES_IF_TALL = 26
+_CLUSTER_NAMES = "The cluster name is what the preset and all screens call that cluster."
 _PARTNER_HELP = "This company deploys its own nodes. Only it can change its row. Delete removes the row."
 
 
@@ -102,7 +101,9 @@ class PasteField(Input):
 
     def __init__(self) -> None:
         super().__init__(
-            placeholder="+ Another company with its own cluster? Paste its row here", compact=True, id="paste"
+            placeholder="+ Add a company that runs its own cluster: paste its row in this field",
+            compact=True,
+            id="paste",
         )
         with_help(self, _PASTE_HELP)
 
@@ -159,7 +160,8 @@ class NamesForm(Form):
         lines += [self._make_line(row, count) for row in list_name_rows(self._draft)]
         if self._takes_rows:
             lines.append(PasteField())
-        title = "Who are you in the network?" if self._draft.is_joining else "Who runs where?"
+        question = "Who are you in the network?" if self._draft.is_joining else "Who runs where?"
+        title = Content.assemble(question, ("  Names and domains are permanent once deployed", "not bold $warning"))
         return [Card(title, *lines, Static(id="table-note"), id="who"), *super()._make_widgets()]
 
     def _make_line(self, row: NameRow, count: int) -> Widget:
@@ -201,7 +203,7 @@ class NamesForm(Form):
         self.evaluate()
 
     def evaluate(self) -> None:
-        """Also show the table's first problem below it, or else a word on other companies."""
+        """Also show the table's first problem below it, or else what the table means."""
         super().evaluate()
         validation = self._draft.evaluate()
         messages = [] if self._remark is None else [self._remark]
@@ -209,12 +211,14 @@ class NamesForm(Form):
             for field in row.fields:
                 problems = self._list_problems_at(validation, field.path)
                 messages += [draw_field_problem(problem, f"{field.label}: ") for problem in problems]
-        if self._takes_rows:
-            messages.append(Content.styled(f"  {ROW_SOURCE}", "$text-muted"))
-        elif self._draft.is_joining:
-            messages.append(Content.styled("Enter the network name that the founder has told you.", "$text-muted"))
         for note in self.query("#table-note").results(Static):
-            note.update(messages[0] if messages else "")
+            note.update(messages[0] if messages else Content.styled(self._explain_table(), "$text-muted"))
+
+    def _explain_table(self) -> str:
+        if self._draft.is_joining:
+            return f"Enter the network name that the founder has told you.\n{_CLUSTER_NAMES}"
+        founder = clean(str(self._draft.get(("organizations", 0, "name"))))
+        return f"{founder} is the founder: it creates the ledger, and can never leave.\n{_CLUSTER_NAMES}"
 
     def find_invalid_row(self) -> FieldRow | None:
         self._remark = None
@@ -237,7 +241,7 @@ class NamesPage(StepScreen):
         table_lines = len(list_name_rows(self.draft)) * (2 if is_tall else 1)
         server_lines = 2 * len(self.list_groups()[1].fields[1:])  # the fields that follow the question about DNS
         spare = self.app.size.height - (_OTHER_LINES_IF_TALL if is_tall else _OTHER_LINES) - table_lines - server_lines
-        return DRAWING_LINES if spare >= DRAWING_LINES else int(spare > 0)
+        return DRAWING_LINES if spare >= DRAWING_LINES else 0
 
     async def on_paste_field_entered(self, event: PasteField.Entered) -> None:
         await self._change_rows(lambda: member_rows.add_rows(self.draft, event.text))

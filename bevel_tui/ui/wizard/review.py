@@ -55,6 +55,7 @@ from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.creation import draw_creation
 from bevel_tui.views.review.drawing import Drawing
 from bevel_tui.views.review.effects import list_needed_names
+from bevel_tui.views.review.plan_needs import summarize_tasks
 from bevel_tui.views.review.review_rows import MORE, ReviewTable
 
 if TYPE_CHECKING:
@@ -428,9 +429,8 @@ class ReviewScreen(StepScreen):
         is_closed = (
             self.app.size.height < _MIN_HEIGHT_FOR_TAB and self._view != "changes" and not self.has_class("-viewing")
         )
-        if is_closed and not self.has_class("-beside"):
-            titles[names.index("needs")] += self._count_tasks()
-        views.show_tabs(titles, None if is_closed else names.index(self._view))
+        reminder = self._remind_of_tasks() if is_closed and not self.has_class("-beside") else ""
+        views.show_tabs(titles, None if is_closed else names.index(self._view), reminder)
         views.set_class(is_closed, "-closed")
         self.set_class(not is_closed and self._view == "needs" and not self.has_class("-viewing"), "-summarized")
         views.can_focus = not is_closed
@@ -439,12 +439,11 @@ class ReviewScreen(StepScreen):
         view.update(self._build_view_content())
         self._draw_network()
 
-    def _count_tasks(self) -> str:
-        """Return the end of the Summary tab's title, which tells that the closed tab has tasks for the user."""
-        if self._forecast is None or self.setup.is_running:
+    def _remind_of_tasks(self) -> str:
+        """Return a few words on the user's tasks, which the closed Summary tab has in full."""
+        if self._forecast is None or self.setup.is_running or self.setup.is_simulated:
             return ""
-        count = len(review_facts.list_user_tasks(self._forecast, simulated=self.setup.is_simulated))
-        return f": {plural(count, 'thing')} for you to do" if count else ""
+        return summarize_tasks(self._forecast.plan)
 
     def on_resize(self) -> None:
         self._draw_network()  # decides whether the notices are beside the answers
@@ -540,7 +539,7 @@ class ReviewScreen(StepScreen):
             self.notify(text, title="Not deployed", severity="error")
         elif self._needed_names:
             self._ask_consent(self._needed_names)
-        elif self.setup.dirty or not self.setup.is_simulated:
+        elif self.setup.needs_confirmation:
             self._confirm_deployment()
         else:
             self._start_deployment()
@@ -579,7 +578,7 @@ class ReviewScreen(StepScreen):
         if self.setup.dirty:
             save = DialogButton(
                 "s",
-                "Save your answers as a preset file, then deploy",
+                f"Save your answers as {self.setup.default_path().name}, then deploy",
                 partial(self.action_save, self._start_deployment),
             )
             answers = [save, answers[0]._replace(label="Deploy without saving")]

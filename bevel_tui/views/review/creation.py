@@ -47,13 +47,14 @@ def draw_creation(
     for warning in warnings:
         lines += wrap(canvas, (f"! {warning}", "yellow"))
     lines += [()] if warnings else []
+    destroy = bevel_tui_command(network.name, "destroy").spell()
     facts = {
         "Gateway": _describe_gateways(forecast),
         "DNS": "" if is_trial else _describe_records(forecast),
         "To do": "" if is_trial else ". ".join(list_firewall_tasks(forecast.plan)),
         "Access": access,
         "Members": f"The deployment waits for {join_names(partners)}" if partners else "",
-        "To stop": "" if is_trial else bevel_tui_command(network.name, "destroy").spell(),
+        "To stop": "" if is_trial else f"{destroy} (keeps keys and data)",
     }
     return lines + [
         line for label, text in facts.items() for line in wrap_fact(canvas, label.ljust(_LABEL_WIDTH), text)
@@ -113,7 +114,9 @@ def _describe_gateways(forecast: Forecast) -> str:
     places = join_names([context for name, context in contexts.items() if name in installed])
     if len(contexts) > 1 and installed >= contexts.keys():
         places = "each cluster"
-    return f"{product} in {places}" + (f", with {plural(balancers, 'load balancer')}" if balancers else "")
+    if balancers == len(installed):
+        return f"{product} and one load balancer in {places}"
+    return f"{product} in {places}" + (f", with {plural(balancers, 'load balancer')} in total" if balancers else "")
 
 
 def _describe_records(forecast: Forecast) -> str:

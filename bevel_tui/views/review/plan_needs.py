@@ -30,7 +30,9 @@ def list_firewall_tasks(plan: Plan) -> list[str]:
     for opened in dict.fromkeys(ports.values()):
         names = [name for name in ports if ports[name] == opened]
         clusters = f"all {len(names)} clusters" if len(names) == len(ports) > 2 else few(names)
-        tasks.append(f"Open TCP {format_ports(opened)} in the firewall for {clusters}")
+        tasks.append(
+            f"Open inbound TCP {format_ports(opened)} in the firewall for {clusters}, from every cluster and your clients"
+        )
     node_ports = {endpoint.port for endpoint in plan.endpoints if endpoint.node_port}
     return tasks or ([f"Open these node ports: {format_ports(node_ports)}"] if node_ports else [])
 
@@ -61,11 +63,21 @@ def draw_tasks(tasks: Sequence[str], canvas: Canvas) -> list[Line]:
 def list_tasks(plan: Plan) -> list[str]:
     """Return what the user must do outside bevel-tui."""
     tasks = list_firewall_tasks(plan)
-    dns_steps = [step for step in plan.steps if isinstance(step, DnsStep) and step.managed]
-    domains = [f"*.{step.domain}" for step in dns_steps if step.mode == "manual"]
-    if domains:
+    if domains := _list_manual_domains(plan):
         tasks.append(f"When the deployment asks, create DNS records for {few(domains)}")
     return tasks
+
+
+def summarize_tasks(plan: Plan) -> str:
+    """Return the kinds of tasks in a few words, or "" if there are none."""
+    kinds = {"open ports": list_firewall_tasks(plan), "create DNS records": _list_manual_domains(plan)}
+    summary = ", ".join(kind for kind, tasks in kinds.items() if tasks)
+    return summary and f"To do: {summary}"
+
+
+def _list_manual_domains(plan: Plan) -> list[str]:
+    dns_steps = [step for step in plan.steps if isinstance(step, DnsStep) and step.managed]
+    return [f"*.{step.domain}" for step in dns_steps if step.mode == "manual"]
 
 
 def _round_figures(footprint: Footprint) -> tuple[float, ...]:

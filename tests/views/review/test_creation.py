@@ -23,7 +23,7 @@ def confirm(preset, edit=lambda tree: None, warnings=()):
 def test_each_context_has_its_namespace_nodes_and_volumes():
     text = confirm("besu-haproxy", warnings=["Losing east stops the ledger."])
     assert "bevel-east supplychain-bes 4 validators, 1 member 250 GiB bevel-west carrier-bes 1 member 50 GiB" in text
-    assert "! Losing east stops the ledger. Gateway HAProxy Ingress in each cluster, with 2 load balancers" in text
+    assert "! Losing east stops the ledger. Gateway HAProxy Ingress and one load balancer in each cluster" in text
 
 
 def test_a_long_context_is_not_shortened():
@@ -34,8 +34,9 @@ def test_a_long_context_is_not_shortened():
 def test_nothing_is_promised_in_another_company_s_cluster():
     text = confirm("besu-haproxy", lambda tree: tree["organizations"][1].update(managed=False))
     assert "bevel-west" not in text and "carrier-bes" not in text
-    assert "Gateway HAProxy Ingress in bevel-east, with 1 load balancer" in text
-    assert "in the firewall for east Access Members only Members The deployment waits for carrier" in text
+    assert "Gateway HAProxy Ingress and one load balancer in bevel-east" in text
+    assert "in the firewall for east, from every cluster and your clients" in text
+    assert "Access Members only Members The deployment waits for carrier" in text
 
 
 def test_a_network_without_a_gateway_promises_no_gateway_or_records():
