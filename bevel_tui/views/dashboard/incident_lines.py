@@ -18,17 +18,16 @@ def draw_last_incident(situation: Situation, canvas: Canvas) -> list[Line]:
     if incident is None or situation.onset:
         return []
 
-    def describe_period(start: float, seconds: float, end: float, *, is_exact: bool) -> str:
+    def describe_period(start: float, end: float, *, is_exact: bool) -> str:
         times = f"{format_moment(start, situation.taken)} to {format_moment(end, situation.taken)}"
-        return f"for {format_period(seconds, is_exact=is_exact)} ({times})"
+        return f"for {format_period(end - start, is_exact=is_exact)} ({times})"
 
     start, is_exact = incident.onset
-    period = describe_period(start, incident.end - start, incident.end, is_exact=is_exact)
+    period = describe_period(start, incident.end, is_exact=is_exact)
     facts = [("Incident", f"not healthy {period}")]
     for outage in situation.outages:
         if outage.last_seen >= start:
-            seconds = outage.last_seen - outage.start
-            period = describe_period(outage.start, seconds, outage.end or outage.last_seen, is_exact=outage.is_exact)
+            period = describe_period(outage.start, outage.last_seen, is_exact=outage.is_exact)
             facts.append(("Outage", f"ledger down {period}"))
     for number, chain in enumerate(incident.chains, start=1):
         facts.append((f"Cause {number}" if len(incident.chains) > 1 else "Cause", state_cause(chain)))
