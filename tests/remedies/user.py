@@ -51,12 +51,16 @@ class User:
 
     def list_fixes(self) -> list[Fix]:
         """Return the fixes that `status` prints for what the user saw last."""
-        fixes = list_fixes(self.snapshot, explain_networks(self.snapshot, self.diagnosis))
+        explanation = explain_networks(self.snapshot, self.diagnosis)
+        fixes = list_fixes(self.snapshot, explanation)
         output = io.StringIO()
         print_status(TextStream(output, False), self.snapshot, self.diagnosis)
         printed = output.getvalue().partition("\nFix ")[2]
-        assert all(fix.command in printed for fix in fixes), output.getvalue()
-        for fix in fixes[:1]:  # for releases that are still to be installed, `status` only has the command that resumes
+        for fix in fixes:  # for releases that are still to be installed, `status` only has the command that resumes
+            is_waiting = {explanation.causes[number - 1].role for number in fix.causes} == {"waiting"}
+            command = f"To resume it: bevel-tui deploy {self.network.name}" if is_waiting else fix.command
+            assert command in printed or fix.command in printed, output.getvalue()
+        for fix in fixes[:1]:
             assert " ".join(fix.advice.split()) in " ".join(printed.split()), output.getvalue()
         return fixes
 
