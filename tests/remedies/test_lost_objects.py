@@ -93,7 +93,9 @@ LOSSES = [
         "besu-node-validator-2-keys",
         stays_lost=True,
     ),
-    Loss("ferry-bes", f"secret/{MEMBER}-keys pod/{MEMBER}-0", "member-ferry-1", (f"data-{MEMBER}-0",)),
+    Loss(
+        "ferry-bes", f"secret/{MEMBER}-keys pod/{MEMBER}-0", "member-ferry-1", (f"data-{MEMBER}-0",), is_repeated=False
+    ),
     Loss("port-bes", f"cm/besu-genesis pod/{VALIDATOR}-0"),
     Loss("port-bes", f"cm/besu-genesis {ALL_VALIDATORS}", is_repeated=False),
     Loss("port-bes", f"cm/besu-peers pod/{VALIDATOR}-0"),

@@ -52,6 +52,7 @@ from bevel_tui.plan.observed.recorded_state_loader import (
     resolve_recorded,
     update_from_live_nodes,
 )
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.chain_id import fill_chain_id, is_chain_id_omitted, without_chain_id
 from bevel_tui.platforms.common.organizations import founder
@@ -352,6 +353,10 @@ def _find_removals(
         rebuilt = list_moved(effects)
         rebuilt |= {loss.organization for loss in _list_replaced(proposal, last) if Fact.IN_VAULT not in loss.facts}
     replaced_nodes = {step for loss in last.losses if loss.name in proposal.command.allowed for step in loss.steps}
+    # A Job that has published a node's key, as for an allowlist, must publish the new one.
+    replaced_nodes |= {
+        step.id for step in select_releases(proposal.plan.steps) if replaced_nodes.intersection(step.finishes_after)
+    }
     earlier = (*last.steps, *last.tried_steps)
     if last.record is not None and rebuilt is not None:
         hooks = platform(last.record.founding.platform.type).history_hooks()
