@@ -83,6 +83,8 @@ async def test_a_members_row_outlasts_a_failure_and_a_restart(failures, monkeypa
         assert_shows(pilot, "The cluster has refused.")
         await press(pilot, "escape", "enter")
         row = make_row(setup.draft)
+        await press(pilot, "escape")
+        assert get_current_step(pilot) == "clusters"
     app, setup = open_wizard(monkeypatch, tmp_path, CONTEXTS)
     async with run_app(app, (80, 24)) as pilot:
         assert_shows(pilot, "waits for the founder's file")

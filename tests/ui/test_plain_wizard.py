@@ -237,6 +237,7 @@ def test_a_member_and_a_founder_set_up_a_consortium(has_draft, setup: Setup, mon
     assert ("Which organization is yours?" in member.asked) != has_draft
     assert [cluster.context for cluster in own_copy.clusters] == ["", "west-admin"]
     assert [one.managed for one in own_copy.organizations] == [False, True]
+    assert setup.draft_id not in setup.drafts.read_all()
     assert own_copy.consortium == founders_copy.consortium
     assert all(one.signing_key for one in own_copy.organizations)
 

@@ -30,6 +30,7 @@ class MemberRowScreen(StepScreen):
     """Nothing changes in the cluster until the user asks for the key."""
 
     section_id = "row"
+    heading = "Join a network"
     min_width_for_side_preview = 150  # the key must fit on one line
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", show=False, id="wizard.next", tooltip="Create the key, or copy the row"),
@@ -57,7 +58,6 @@ class MemberRowScreen(StepScreen):
 
     def show_answers(self) -> None:
         super().show_answers()
-        self.header.heading = "Join a network"
         row = self._find_row()
         self.set_class(row is not None, "-has-row")
         self.query_one("#button-next", Static).update("Create the key ›" if row is None else "Copy the row ›")

@@ -524,6 +524,7 @@ class PlainWizard:
         if network is not None and consortium.must_send_file(setup) and not self._write_shared_file(network):
             return None
         path = self._save_preset()
+        setup.remove_row_draft()  # the preset has its answers, and the home screen would go on waiting for the file
         command = setup.command() + (" --sandbox" if self._sandbox else "")
         self.ask.write_line(f"Saved {path}. {'Equivalent command' if way == 'deploy' else 'To deploy it later'}:")
         self.ask.write_line(f"  {command}")

@@ -186,6 +186,11 @@ class Setup:
         self._saved_text = None
         self._row_draft_id = replaces
 
+    def remove_row_draft(self) -> None:
+        """Remove the draft in which a member made its row, if the loaded answers replace one."""
+        if self._row_draft_id:
+            self.drafts.remove(self._row_draft_id)
+
     def load(self, network: Network | None, saved: Path | None) -> None:
         """Replace the answers with those from `network`. Unlike `begin`, this continues the current draft."""
         from bevel_tui.network.wizard.shared_preset import describe_agreement
@@ -417,14 +422,18 @@ class Setup:
         return ["clusters", "review"] if steps[position] == "review" else steps[: position + 1]
 
     def _describe_draft(self, answers: str) -> StoredDraft:
+        from bevel_tui.network.wizard.member_rows import make_row
         from bevel_tui.platforms.registry import PLATFORMS
 
-        last_page = "waits for the founder's file" if self.draft.key_place else "no signing key yet"
-        progress = self.describe_step(self._step) or (last_page if self.draft.is_joining else "at the review")
+        # Esc passes through the earlier steps on the way home, but a finished row stays finished.
+        has_row = self.draft.is_joining and make_row(self.draft) is not None
+        step = "row" if has_row else self._step
+        last_page = "waits for the founder's file" if has_row else "no signing key yet"
+        progress = self.describe_step(step) or (last_page if self.draft.is_joining else "at the review")
         stored = StoredDraft(
             name=str(self.draft.get(("name",))),
             ledger=PLATFORMS[self.draft.platform].title,
-            step=self._step,
+            step=step,
             progress=progress if self.draft.is_new else "changes not deployed",
             source=self.source,
             answers=answers,

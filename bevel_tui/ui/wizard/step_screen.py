@@ -131,7 +131,7 @@ class StepScreen(BaseScreen):
         super().__init__()
         self.setup = setup
         self.create_step = create_step
-        self.heading = self.section.title
+        self.heading = self.heading or self.section.title
         self.editing = editing
         self._focus = focus
         self._shown_before = False
