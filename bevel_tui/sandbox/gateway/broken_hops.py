@@ -50,5 +50,7 @@ def is_cut_off(port: OpenPort, component: Component) -> bool:
 def _find_gateway_pod(site: Site, port: OpenPort) -> Pod | None:
     """Return the pod from which a port's connections reach a component. A node port has none."""
     if port.kind == "gateway-api":  # the simulated controller runs its proxies beside the Gateway
-        return describe_any_pod(port.name.partition("/")[0])
-    return next((Pod(pod) for pod in site.view.all("Pod") if controller_kind(pod) == port.kind), None)
+        return describe_any_pod(port.namespace)
+    # Other namespaces can have pods with the gateway's image, such as Emissary's conversion webhook.
+    pods = site.view.all("Pod", port.namespace)
+    return next((Pod(pod) for pod in pods if controller_kind(pod) == port.kind), None)

@@ -72,6 +72,8 @@ class OpenPort:
     #: where connections enter and, unless a load balancer chooses it, on which machine
     entry: Literal["address", "node-port", "pod"] = "address"
     machine: str = ""
+    #: the namespace of the pods that proxy the connections; a node port has none
+    namespace: str = ""
 
 
 def controller_kind(pod: Object) -> Kind | None:
@@ -93,7 +95,10 @@ def find_open_ports(site: Site) -> list[OpenPort]:
         name = f"{gateway.namespace}/{gateway.name}"
         ports = {listener["port"] for listener in gateway.spec["listeners"]}
         for entry in gateway.status.parts("addresses"):
-            open_ports += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
+            open_ports += [
+                OpenPort(entry["value"], port, "gateway-api", port, name, namespace=str(gateway.namespace))
+                for port in ports
+            ]
     for service in site.view.all("Service"):
         addresses = dict.fromkeys([*balancer_addresses(service), *list_public_addresses(site, service)])
         if not addresses or service["metadata"].get("deletionTimestamp"):
@@ -122,8 +127,10 @@ def find_pod_port(site: Site, pod: Object, port: int) -> OpenPort | None:
         is_listening = find_listener(site.view, port) is not None
     else:
         is_listening = port in (80, 443) or any(route.port == port for route in site.view.list_routes("Ingress"))
-    machine = Pod(pod).pod_spec.node_name
-    return OpenPort("", port, kind, port, _ingress_class(pod), "pod", machine) if is_listening else None
+    if not is_listening:
+        return None
+    view = Pod(pod)
+    return OpenPort("", port, kind, port, _ingress_class(pod), "pod", view.pod_spec.node_name, str(view.namespace))
 
 
 def find_node_ports(site: Site) -> list[OpenPort]:
