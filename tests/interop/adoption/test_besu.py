@@ -82,7 +82,7 @@ async def test_a_new_organization_introduces_transaction_managers_without_peers(
         document = operator.document
         document["organizations"].append({"name": "broker", "cluster": "east"})
         operator.edit(document)
-        assert await operator.deploy() == {"genesis": "install", "member-broker-1": "install"}
+        assert await operator.deploy() == dict.fromkeys(("genesis", "ledger-policies", "member-broker-1"), "install")
         assert await operator.diff() == []
         assert await operator.check() == []
 
@@ -109,7 +109,6 @@ async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
         document["organizations"].append({"name": "broker", "cluster": "west"})
         operator.edit(document)
         upgraded = {change.step: change.differences for change in await operator.diff() if change.group == "change"}
-        assert upgraded.pop("pods") == ()  # stating the access changes this setting, but no adopted release
         assert len(upgraded) == 6
         for differences in upgraded.values():
             assert [str(one) for one in differences] == ['image.besu.tag: "23.10.2" -> "24.1.0"']

@@ -63,7 +63,8 @@ async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, mo
         assert [one["release_ports"] for one in operator.document["organizations"]] == [{"notary": 443}, {"node": 443}]
         assert await operator.diff() == []
         assert await operator.check() == []
-        await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
+        # No record says that the network runs without a NetworkPolicy, so the new organization gets one.
+        await _grow(operator, "west", "init", "ledger-policies", "node-broker-1", "node-broker-1-p2p")
 
 
 @pytest.mark.repeated
