@@ -69,10 +69,11 @@ async def test_two_edits_complete_with_a_majority_and_the_return_catches_up(depl
     async with simulate_outage(deployed, "north"):
         await deploy_successfully(deployed, first, *selected, check=False)
         changed, _ = await deploy_successfully(deployed, second, *selected)
-        assert {"east/maker-net/cc-assets", "west/carrier-net/cc-assets"} <= changed
-        assert "north/bank-net/cc-assets" in (await preview(deployed, second)).pending["bank"]
+        assert {"east/maker-net/cc-assets--2", "west/carrier-net/cc-assets--2"} <= changed
+        assert "north/bank-net/cc-assets--2" in (await preview(deployed, second)).pending["bank"]
     changed, _ = await deploy_successfully(deployed, second)
-    assert "north/bank-net/cc-assets" in changed and all(step.startswith("north/") for step in changed)
+    assert {"north/bank-net/cc-assets--2", "remove/north/bank-net/cc-assets"} <= changed
+    assert all(step.removeprefix("remove/").startswith("north/") for step in changed)
 
 
 @pytest.mark.repeated
@@ -101,4 +102,4 @@ async def test_a_run_does_not_wait_for_a_cluster_that_is_cut_off(deployed):
     upgraded = edit(deployed.network, *UPGRADE)
     assert (await expect_refusal(deployed, upgraded)).remedy.endswith("--as maker --as carrier")
     changed, pending = await deploy_successfully(deployed, upgraded, "maker", "carrier")
-    assert "east/maker-net/cc-assets" in changed and pending
+    assert "east/maker-net/cc-assets--2" in changed and pending

@@ -52,11 +52,13 @@ async def deploy_without(deployed, cluster, wanted, **options):
 async def test_a_fabric_value_returns(deployed, trip, away_there, away_back):
     start, change = TRIPS[trip]
     first = edit(deployed.network, *start)
+    # each new definition calls Init on the existing data
+    init_consent = ("init/assets",) if trip == "version" else ()
     if start:
-        await deploy_without(deployed, None, first, check=False)
-    consents = ("bank",) if trip == "member" else ()
+        await deploy_without(deployed, None, first, check=False, allow_destructive=init_consent)
+    consents = ("bank",) if trip == "member" else init_consent
     await deploy_without(deployed, away_there, edit(first, *change), allow_destructive=consents)
-    summary = await deploy_without(deployed, away_back, first)
+    summary = await deploy_without(deployed, away_back, first, allow_destructive=init_consent)
     assert "manual change" not in summary and "not verified" not in summary
     if away_back:
         await deploy_without(deployed, None, first)
