@@ -25,7 +25,8 @@ async def document(run: Any, cluster: str, name: str, key: str, namespace: str =
     """A simulated block or transaction as the genesis Job wrote it."""
     found = await run.box.get(run.contexts[cluster], "ConfigMap", name, namespace)
     assert found, name
-    return dict(json.loads(base64.b64decode(found["data"][key])))
+    # like a real block, it has its certificates verbatim, with their line breaks
+    return dict(json.loads(base64.b64decode(found["data"][key]), strict=False))
 
 
 async def break_anchor_transaction(run: Any, rerun: Any) -> None:
