@@ -8,6 +8,7 @@ import bevel_tui.ui
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.preview_dialog import PreviewDialog
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.network_keys import MENU
@@ -27,6 +28,7 @@ DECLINING = {"escape": None, "n": None, "q": None}
 DIALOGS = [
     (lambda: Dialog("Delete?", "", [YES]), "d", DECLINING | {"n": NOT_NOW, "enter": NOT_NOW, "y": YES}),
     (lambda: Dialog("Menu", "", [MENU_ENTRY]), "y", DECLINING | {"enter": MENU_ENTRY}),
+    (lambda: PreviewDialog("Repair?", lambda _: [], YES), "d", DECLINING | {"n": NOT_NOW, "enter": NOT_NOW, "y": YES}),
     (lambda: ChoiceList(["east"], ""), "y", DECLINING | {"enter": "east"}),
     (lambda: CopyDialog(("Name", "east")), "y", DECLINING),
     (lambda: CheckScreen(CHECK), "y", DECLINING | {"enter": None}),
