@@ -7,12 +7,13 @@ skipped until the checks run again.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, NETWORK_FACT
 from bevel_tui.diagnosis.rules.reachability import is_outdated
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 
 _DEPLOYING = "A deployment is in progress, so some addresses may not be reachable yet."
 _OUTDATED = "The pod became ready after this check. Run the checks again."
@@ -60,13 +61,26 @@ class CheckResultStore:
                 result = _tag_with_network(stored, network) if len(snapshot.networks) > 1 else stored
                 if result.status in {"ok", "skipped"}:
                     current_results.append(result)
-                elif began <= self._last_deploying.get(network, float("-inf")):
+                elif self._has_deployed_since(network, began):
                     current_results.append(_skip_result(result, _DEPLOYING))
                 elif is_outdated(snapshot, result, self._clock() - began):
                     current_results.append(_skip_result(result, _OUTDATED))
                 else:
                     current_results.append(result)
         return tuple(current_results)
+
+    def drop_stale_counts(self, network: str, cluster: str, nodes: Iterable[LedgerMetrics]) -> Iterator[LedgerMetrics]:
+        """Yield the figures from a cluster's latest round, without the peer counts of zero that a deployment outdates.
+
+        Such a count comes from a failed check, and would report the failure that `all` marks as skipped.
+        """
+        latest = self._rounds.get((network, cluster))
+        is_stale = latest is not None and self._has_deployed_since(network, latest[0])
+        for figures in nodes:
+            yield replace(figures, peers=None) if is_stale and figures.peers == 0 else figures
+
+    def _has_deployed_since(self, network: str, moment: float) -> bool:
+        return moment <= self._last_deploying.get(network, float("-inf"))
 
 
 def _tag_with_network(result: CheckResult, network: str) -> CheckResult:

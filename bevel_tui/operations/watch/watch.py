@@ -307,7 +307,7 @@ class Watching:
         snapshot = replace(
             snapshot,
             checks=self.checks.all(snapshot),
-            ledgers=tuple(chain(*self.ledgers.values())),
+            ledgers=tuple(self._list_checked_figures()),
             answers=tuple(answer for nodes in self.nodes.values() for answer in nodes.answers),
         )
         metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
@@ -316,6 +316,11 @@ class Watching:
                 snapshot, metrics, replace(snapshot, ledgers=merge_metrics(snapshot, metrics))
             )
         return self._latest.merged
+
+    def _list_checked_figures(self) -> Iterator[LedgerMetrics]:
+        for key, nodes in self.ledgers.items():
+            network, _, cluster = key.partition("/")
+            yield from self.checks.drop_stale_counts(network, cluster, nodes)
 
     def _list_objects(self) -> Snapshot:
         """Return a snapshot without the checks and the nodes' responses."""

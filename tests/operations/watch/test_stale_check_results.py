@@ -10,7 +10,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from tests.diagnosis import broken_networks
 from tests.virtual_clock import run_in_virtual_time
@@ -56,6 +56,24 @@ def test_failures_count_only_when_they_were_asked_after_the_work() -> None:
     assert statuses()[0] == "skipped"
     asked(6.0)
     assert statuses()[0] == "failed"
+
+
+def test_a_missing_peer_counts_only_if_it_was_seen_after_the_deployment() -> None:
+    moment = 1.0
+    store = CheckResultStore(lambda: moment)
+    nodes = [LedgerMetrics("east", "bank", f"validator-{peers}", height=7, peers=peers) for peers in (0, 2)]
+
+    def list_figures() -> list[tuple[int | None, int | None]]:
+        return [(one.height, one.peers) for one in store.drop_stale_counts("net", "east", nodes)]
+
+    store.put("net", "east", store.begin(), (result("failed"),))
+    store.record_deployment("other")
+    assert list_figures() == [(7, 0), (7, 2)]
+    store.record_deployment("net")
+    assert list_figures() == [(7, None), (7, 2)]
+    moment = 2.0
+    store.put("net", "east", store.begin(), (result("failed"),))
+    assert list_figures() == [(7, 0), (7, 2)]
 
 
 CA = ObjectRef("apps/v1", "StatefulSet", "fabric-ca-server-supplychain-ca", "supplychain-net")
