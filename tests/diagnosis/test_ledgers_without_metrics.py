@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
+from bevel_tui.diagnosis.causes.unexplained_faults import report_unexplained_faults
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.save import dump
@@ -15,7 +16,8 @@ from bevel_tui.platforms.common.node_inquiry import DIRECTORY
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.node_dials import NodeDial
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessQueryResult
-from tests.diagnosis.ledger_snapshots import NOW, take_snapshot
+from tests.diagnosis.compared_evidence import change_cluster
+from tests.diagnosis.ledger_snapshots import JUST_NOW, LONG_AGO, NOW, take_snapshot
 
 
 def judge(ledger, *, outcome="ok", age=None, silent=0, hidden=(), unlisted=""):
@@ -68,6 +70,27 @@ def test_indy_needs_a_signature_and_a_connected_quorum(evidence, answer):
 def test_corda_needs_a_notary_that_responds_and_can_be_reached(evidence, answer, blocked):
     health = judge("corda", **evidence)
     assert (health.answer, tuple(health.blocked)) == (answer, blocked)
+
+
+@pytest.mark.parametrize(("is_queried", "codes"), [(False, []), (True, ["LEDGER-RESTART"])])
+def test_a_restart_casts_doubt_on_corda_only_if_its_nodes_are_queried(is_queried, codes):
+    network = api.load("corda-one-cluster")
+    facts = build_network_facts(network, dump(network))
+    snapshot = take_snapshot(facts, None)
+    objects = snapshot.cluster("main").objects
+    ended = {"exitCode": 1, "startedAt": LONG_AGO, "finishedAt": JUST_NOW}
+    container = {"name": "node", "ready": True, "restartCount": 1, "lastState": {"terminated": ended}}
+    pods = tuple(
+        {**pod, "status": {**pod["status"], "containerStatuses": [container]}}
+        if pod["metadata"]["name"] == "corda-node-notary-supplychain-1-0"
+        else pod
+        for pod in objects["Pod"]
+    )
+    snapshot = change_cluster(snapshot, "main", objects={**objects, "Pod": pods})
+    if is_queried:
+        answer = ProcessQueryResult(facts.name, "carrier", "node-carrier-1", "node", "answers", start="None/0")
+        snapshot = replace(snapshot, answers=(answer,))
+    assert [finding.code for finding in report_unexplained_faults(snapshot, ())] == codes
 
 
 def observe_substrate(report):

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import age
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.diagnosis.rules.dependencies import locate_finding
 from bevel_tui.records.commands import bevel_tui_command, kubectl
@@ -102,7 +102,7 @@ def _report_node(
                 continue
             lifetime = age(cluster, ended.started_at) - age(cluster, ended.finished_at)
             had_started = state.state == "ready" and lifetime >= _STARTED_SECONDS
-            if state.state == "down" or (had_started and is_unproven):
+            if state.state == "down" or (had_started and is_unproven and not _is_unobserved(network, health)):
                 return _report_exit(cluster, state, pod, container)
     if state.state != "down":
         return None
@@ -115,6 +115,16 @@ def _report_node(
         command=bevel_tui_command(network.name, "diagnose"),
     )
     return finding if is_blocking else replace(finding, severity="warning")
+
+
+def _is_unobserved(network: NetworkFacts, health: Health) -> bool:
+    """Return whether a ledger without metrics is only unknown because none of its nodes has been queried.
+
+    A restart has then hidden nothing. It can be routine: a new Corda notary exits once the network map lists it.
+    """
+    shape = read_shape(network.document)
+    has_metrics = shape is None or shape.metrics is not None
+    return not has_metrics and health.is_asking and not any(state.answers for state in health.nodes)
 
 
 def _locate_node(state: NodeState) -> ClusterItem:
