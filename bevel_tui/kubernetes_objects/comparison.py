@@ -118,6 +118,14 @@ class _Location:
         path = (*self.path, f"[{identity}]")
         return _Location(self._narrow_claims(item), path, pointer, test, overrides, stores_zero=self.stores_zero)
 
+    def drop_leftover_claims(self) -> _Location:
+        """Return the location of an emptied map without Helm's claim to the map itself.
+
+        That claim remains when the last field is removed, and then looks like the ownership of an atomic value.
+        """
+        claims = tuple(claim for claim in self.claims if claim.fields or claim.is_inherited or not claim.is_helm)
+        return replace(self, claims=claims)
+
     def _narrow_claims(self, part: str | Object) -> tuple[_Claim, ...]:
         claims = []
         for claim in self.claims:
@@ -286,7 +294,7 @@ def _compare_values(deployed: Any, live: Any, place: _Location) -> Iterator[Fiel
     if _is_absent(deployed, place) and not is_map_entry:
         yield from _list_additions(live, place)
     elif isinstance(deployed, dict) and (isinstance(live, dict) or place.path[-1] in _SHARED_MAPS):
-        yield from _compare_maps(deployed, live or {}, place)
+        yield from _compare_maps(deployed, live or {}, place.drop_leftover_claims() if _is_emptied(live) else place)
     elif _has_items(deployed) and _has_items(live):
         yield from _compare_items(deployed, live, place)
     elif _is_taken_from_helm(deployed, place) and (is_map_entry or not _is_same_value(deployed, live, place)):
@@ -299,6 +307,11 @@ def _is_taken_from_helm(deployed: object, place: _Location) -> bool:
     If not, any difference in its value comes from the API server or a webhook.
     """
     return place.editor is not None or not place.claims or place.is_overridden(deployed)
+
+
+def _is_emptied(value: object) -> bool:
+    """Return whether a value is a map that contains nothing but empty maps."""
+    return isinstance(value, dict) and all(map(_is_emptied, value.values()))
 
 
 def _has_items(value: object) -> bool:

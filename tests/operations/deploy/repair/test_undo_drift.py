@@ -51,6 +51,14 @@ async def test_a_repair_needs_no_chart_applies_no_edit_and_restarts_only_what_dr
 
 
 @with_deployed_copy(BESU)
+async def test_removing_the_last_field_of_a_map_is_drift(deployed):
+    async with operate(deployed) as operator:
+        host = next(place for place, obj in operator.manifests.items() if KubeObject(obj).spec.flag("requestPolicy"))
+        await operator.edit(host, "remove", "/spec/requestPolicy/insecure/action")
+        assert (await operator.preview()).has_drift
+
+
+@with_deployed_copy(BESU)
 async def test_the_plan_names_each_change_and_its_advice_keeps_it_through_an_upgrade(deployed):
     async with operate(deployed) as operator:
         node = operator.find("StatefulSet", "validator-1")
