@@ -206,6 +206,12 @@ def _fill_binding(obj: MutableObject) -> None:
             set_missing(subject, apiGroup="rbac.authorization.k8s.io")
 
 
+def _drop_empty_rules(role: MutableObject) -> None:
+    """Store an empty list of rules like a missing one, because protobuf cannot tell them apart."""
+    if not role.get("rules"):
+        role.pop("rules", None)
+
+
 def _fill_network_policy(spec: MutableObject) -> None:
     set_missing(spec, policyTypes=["Ingress", "Egress"] if spec.get("egress") else ["Ingress"])
     for rule in (*(spec.get("ingress") or ()), *(spec.get("egress") or ())):
@@ -264,6 +270,8 @@ _RULES: dict[str, Callable[[MutableObject], None]] = {
     "secrets": _fill_secret,
     "namespaces": _fill_namespace,
     "limitranges": _fill_limit_range,
+    "roles.rbac.authorization.k8s.io": _drop_empty_rules,
+    "clusterroles.rbac.authorization.k8s.io": _drop_empty_rules,
     "rolebindings.rbac.authorization.k8s.io": _fill_binding,
     "clusterrolebindings.rbac.authorization.k8s.io": _fill_binding,
 }
