@@ -59,7 +59,7 @@ async def delete_stores(deployed):
 async def deploy_clusters(deployed, network, *selected, **options):
     """Deploy, and return the clusters in which releases have changed."""
     changed, _ = await deploy_successfully(deployed, network, *selected, **options)
-    return {step.partition("/")[0] for step in changed}
+    return {step.removeprefix("remove/").partition("/")[0] for step in changed}
 
 
 async def resume_without(deployed, network, cluster, postponed=()):
