@@ -211,7 +211,7 @@ def propose_voters(draft: Answers) -> list[dict[str, int]]:
     homes = [
         str(entry.get("cluster") or names[propose_home(draft, i) or 0]) for i, entry in enumerate(draft.organizations)
     ]
-    return spread_voters(draft.platform, homes)
+    return spread_voters(draft.platform, homes, is_consortium=any(map(is_pasted, draft.organizations)))
 
 
 def _name_clusters(draft: Answers) -> list[str]:

@@ -8,28 +8,37 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cache
+from typing import cast
 
 from bevel_tui.network.changes.surviving_layout import list_even_counts
 from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.platforms import registry
+from bevel_tui.platforms.common.definition.wizard import share
 
 
-def spread_voters(platform: str, homes: Sequence[str]) -> list[dict[str, int]]:
+def spread_voters(platform: str, homes: Sequence[str], *, is_consortium: bool = False) -> list[dict[str, int]]:
     """Return the voters of each organization, such as ``{"orderers": 1}``, given the cluster of each in `homes`.
 
     The first organization in a cluster runs all of its voters, so adding a second one changes no other. The list is
-    empty if the platform has no layout that survives the loss of one of these clusters.
+    empty if the platform has no layout that survives the loss of one of these clusters. In a consortium, every cluster
+    gets a voter even then, because an operator's own voter is what tells `status` that the ledger has a quorum.
     """
-    voters = registry.platform(platform).voter_counts
-    if voters is None:
+    record = registry.platform(platform)
+    if record.voter_counts is None:
         return []
+    field = record.voter_counts.field
     clusters = list(dict.fromkeys(homes))
-    for counts in list_even_counts(platform, len(clusters)):
-        if _is_resilient(platform, voters.field, counts):
-            unassigned = dict(zip(clusters, counts, strict=True))
-            return [{voters.field: unassigned.pop(home, 0)} for home in homes]
-    return []
+    layouts = (counts for counts in list_even_counts(platform, len(clusters)) if all(counts) or not is_consortium)
+    counts = next((counts for counts in layouts if _is_resilient(platform, field, counts)), ())
+    if is_consortium and not counts:
+        indexes = range(len(clusters))
+        total = sum(cast("int", record.proposed_nodes(index, len(clusters))[field]) for index in indexes)
+        counts = tuple(share(total, index, len(clusters)) for index in indexes)
+    if not counts:
+        return []
+    unassigned = dict(zip(clusters, counts, strict=True))
+    return [{field: unassigned.pop(home, 0)} for home in homes]
 
 
 @cache

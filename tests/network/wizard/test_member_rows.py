@@ -49,6 +49,15 @@ def test_a_row_replaces_the_second_proposed_organization_and_adds_the_exchange()
     assert {problem.code for problem in draft.evaluate().errors} == {"domain-missing", "exchange-missing"}
 
 
+@pytest.mark.parametrize(("companies", "orderers"), [(2, [2, 1]), (3, [1, 1, 1]), (4, [2, 1, 1, 1])])
+def test_every_company_gets_an_orderer(companies, orderers):
+    draft = complete("fabric")
+    for name in ("bank", "mill")[: companies - 2]:
+        key = SigningKey.generate().public_keys[0].split()[1]
+        add_rows(draft, MemberRow("trade", "fabric", name, name, f"{name}.example.org", key).format())
+    assert [one.fabric.orderers for one in draft.evaluate().network.organizations] == orderers
+
+
 @pytest.mark.parametrize(
     ("text", "message"),
     [
