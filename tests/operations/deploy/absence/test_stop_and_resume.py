@@ -227,6 +227,11 @@ async def test_a_failed_deployment_refreshes_the_store_unless_it_starts_a_new_le
     faults.append(reject_releases)
     assert (await deploy(deployed, edit(deployed.network, ("organizations.1.besu.members", 2))))[-1].exit_code
     after = await read_store(deployed, "north")
+    # The allowlist needs carrier's list of nodes. Its key includes their number, but no node has been added.
+    (old_key,), (new_key,) = (
+        [key for key in store if key.startswith("carrier.besu-own-nodes.")] for store in (before, after)
+    )
+    assert after.pop(new_key) == before[old_key]
     assert after and after.items() <= before.items()  # some handoffs only exist in the first deployment
     wanted = edit(deployed.network, ("platform.chain_id", 987654))
     assert (await deploy(deployed, wanted, allow_destructive=("genesis",)))[-1].exit_code
