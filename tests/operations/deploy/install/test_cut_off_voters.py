@@ -58,6 +58,7 @@ async def separate_clusters(whole, folder, answer):
 
 
 async def expect_only_cut_off_voter_saved(whole, kubeconfig, folder, needed, cut_off):
+    """Return the error's further lines, which say what a recovery would be missing."""
     key = str(pyrage.x25519.Identity.generate().to_public())
     backup = BackupOptions(
         recipients=[key], folder=folder, volumes="copy", releases=(needed, cut_off), kubeconfig=kubeconfig
@@ -66,18 +67,20 @@ async def expect_only_cut_off_voter_saved(whole, kubeconfig, folder, needed, cut
         monkeypatch.setattr(save_volumes, "_SKIP_SECONDS", 0.0)
         await write_backups(whole, backup, Cancellation(), tell=print, warn=print)
     assert raised.value.exit_code == 1
-    (skipped,) = raised.value.details
+    skipped, *further_lines = raised.value.details
     assert f"{needed}-0 is not saved" in skipped
     assert skipped.endswith(f"{whole.organizations[-1].name}/{cut_off} is cut off.")
     (archive,) = folder.glob("*.tar.gz.age")
     assert cut_off in archive.name
+    return further_lines
 
 
 @with_deployed_copy(TRADE)
 async def test_a_backup_skips_the_needed_orderer_and_saves_the_one_that_is_cut_off(deployed, tmp_path):
     await cut_off_last_cluster(deployed.network, deployed.sandbox, "yes")
     voters = ("orderer1", "orderer-bank-1")
-    await expect_only_cut_off_voter_saved(deployed.network, deployed.options.kubeconfig, tmp_path / "backup", *voters)
+    kubeconfig = deployed.options.kubeconfig
+    assert await expect_only_cut_off_voter_saved(deployed.network, kubeconfig, tmp_path / "backup", *voters) == []
 
 
 @pytest.mark.repeated
@@ -86,7 +89,8 @@ async def test_a_backup_skips_the_needed_validator_and_saves_the_one_that_is_cut
     whole = build_network(spread_besu(3, 1))
     async with separate_clusters(whole, tmp_path, "yes") as options:
         voters = ("validator-1", "validator-carrier-1")
-        await expect_only_cut_off_voter_saved(whole, options.kubeconfig, tmp_path / "backup", *voters)
+        _, missing = await expect_only_cut_off_voter_saved(whole, options.kubeconfig, tmp_path / "backup", *voters)
+    assert missing.startswith("A recovery needs the volumes of supplychain/validator-1,")
 
 
 @pytest.mark.repeated
