@@ -56,8 +56,8 @@ class Facts:
     also_changed: tuple[tuple[str, str, str | None, str], ...] = ()
     #: a fix that changes objects outside the network. Scripts run `Finding.command`, so this is only offered for copying.
     owner_command: ShellCommand | None = None
-    #: the sentence that names a failed change of the preset; the rest of the cause says why it has failed
-    failed_change: str = ""
+    #: why a change of the preset has failed, which is also the end of the cause
+    change_failure: str = ""
     #: the Ingress class, if the problem affects all Ingresses of that class
     ingress_class: str = ""
     #: the Secret with a route's certificate, if the problem affects all routes that use it

@@ -70,7 +70,7 @@ def _report_change(
     others = f", and {len(change.changes) - 1} more" if len(change.changes) > 1 else ""
     sentence = f"A change failed on {places} ({''.join(change.changes[:1])}{others})."
     symptom = next(iter(symptoms), None)
-    details = (symptom.facts.problem or symptom.sentences[0],) if symptom else ()
+    failure = (symptom.facts.problem or symptom.sentences[0]) if symptom else ""
     remedy = Remedy("Correct the change in the preset, and deploy again.")
     if symptom and not symptom.advice.command and not has_no_remedy(symptom):
         remedy = symptom.advice
@@ -79,11 +79,11 @@ def _report_change(
     first = steps[0]
     return ClusterItem(first.cluster, "Release", first.namespace or "", first.release or network.name).report(
         CHANGE_FAILED,
-        " ".join((sentence, *details)),
+        f"{sentence} {failure}".rstrip(),
         remedy,
         evidence=(f"revision {change.revision}: {each}" for each in change.changes),
         severity="error" if any(each.severity == "error" for each in symptoms) else "warning",
-        facts=Facts(network=network.name, names_node=True, failed_change=sentence),
+        facts=Facts(network=network.name, names_node=True, change_failure=failure),
     )
 
 

@@ -76,8 +76,7 @@ def _draw_cause(topic: BoardTopic, is_selected: bool, canvas: Canvas) -> list[Li
 
 def describe_failure(roots: Sequence[Finding]) -> str:
     """Return why the failed change among these findings has failed, or "" if there is none or that is unknown."""
-    failures = (root for root in roots if root.facts.failed_change)
-    return next((root.cause.removeprefix(root.facts.failed_change).strip() for root in failures), "")
+    return next((root.facts.change_failure for root in roots if root.facts.change_failure), "")
 
 
 def state_cause(chain: CausalChain) -> str:
