@@ -50,7 +50,7 @@ besu:cluster-cut-off:
   set:platform.block_period: exit 2
   set:access: exit 2
   set:organization.besu.members: exit 2
-  add-node-to-present: exit 5
+  add-node-to-present: exit 2
 fabric:cluster-away:
   deploy-file: exit 3
   stop: exit 3
