@@ -67,6 +67,8 @@ def list_links(events):
 def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, code):
     async def deploy():
         async with start_clusters(tmp_path, network) as user:
+            if code == "link-balancer":  # the fault leads to port 80, which only a public network serves
+                user.edit_preset(access="public")
             await set_pod_faults(user, "west", **pod_faults)
 
             async def fix_when_held(event):
