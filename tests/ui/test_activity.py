@@ -20,7 +20,7 @@ OWN_WORKERS = {
     "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs log_pane._read_log pulse_panel.draw",
     "nobody waits for it": "demo._update_progress demo._update_progress "
     "dialog.on_mount ledger_screen.on_mount start._warm_up",
-    "a run has its own screen": "session.__init__",
+    "a run has its own screen": "session.__init__ rollback_dialog.offer_rollback rollback_dialog.start",
 }
 #: Event handlers and actions that only await widgets. Awaiting anything slower there would freeze the screen.
 AWAITING_HANDLERS = {
