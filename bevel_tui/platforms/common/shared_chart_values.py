@@ -15,6 +15,8 @@ from bevel_tui.records.steps import (
 )
 
 VAULT_CA = "vault-ca"
+#: what the placeholder charts run instead of the token proxy's script
+PROXY_PLACEHOLDER = "// rpc_proxy.js"
 
 
 def chart_provider(cluster: Cluster) -> str:

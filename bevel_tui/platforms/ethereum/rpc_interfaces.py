@@ -43,8 +43,6 @@ PRIVATE_DATABASE = "tessera-private-database"
 LOCKED_ACCOUNT = "quorum-locked-account"
 
 CONTAINER = "rpc-proxy"
-#: what the placeholder charts run instead of the current proxy script
-PLACEHOLDER_SCRIPT = "// rpc_proxy.js"
 IPC_FOLDER = "/ipc"
 IPC_PATH = f"{IPC_FOLDER}/node.ipc"
 TOKEN_SECRET = "bevel-rpc-token"  # noqa: S105 - a name, not a secret

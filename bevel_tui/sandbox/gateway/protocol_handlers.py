@@ -21,7 +21,7 @@ from h2.config import H2Configuration
 from h2.connection import H2Connection
 from h2.exceptions import ProtocolError
 
-from bevel_tui.platforms.ethereum.rpc_interfaces import PLACEHOLDER_SCRIPT
+from bevel_tui.platforms.common.shared_chart_values import PROXY_PLACEHOLDER
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, frame_message, send_within_window
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.shared_state import Component, SimulatedHttpResponse, World
@@ -85,7 +85,7 @@ def accepts_passwords(pod: Object) -> bool:
     """
     commands = (container.get("command", ()) for container in pod["spec"]["containers"])
     return any(
-        _PASSWORD_CODE in argument or argument == PLACEHOLDER_SCRIPT for command in commands for argument in command
+        _PASSWORD_CODE in argument or argument == PROXY_PLACEHOLDER for command in commands for argument in command
     )
 
 

@@ -16,8 +16,9 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
+from bevel_tui.platforms.common.shared_chart_values import PROXY_PLACEHOLDER
 from bevel_tui.platforms.ethereum.patches.rpc import read_proxy_script
-from bevel_tui.platforms.ethereum.rpc_interfaces import PLACEHOLDER_SCRIPT, build_proxy
+from bevel_tui.platforms.ethereum.rpc_interfaces import build_proxy
 from bevel_tui.sandbox.gateway.protocol_handlers import TOKEN_REFUSAL, accepts_passwords, has_token
 
 pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="needs Node.js")
@@ -194,7 +195,7 @@ def test_the_sandbox_only_accepts_a_password_if_the_pods_script_does(has_client_
 
 
 def test_the_sandbox_accepts_a_password_with_placeholder_charts() -> None:
-    assert accepts_passwords({"spec": {"containers": [build_proxy("node", PLACEHOLDER_SCRIPT, with_token=True)]}})
+    assert accepts_passwords({"spec": {"containers": [build_proxy("node", PROXY_PLACEHOLDER, with_token=True)]}})
 
 
 async def test_the_token_can_be_a_password_here_and_in_the_sandbox(proxy: Proxy) -> None:

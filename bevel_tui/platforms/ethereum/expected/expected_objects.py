@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.ledger_manifests import (
     list_vault_variables,
     list_vault_volumes,
 )
+from bevel_tui.platforms.common.shared_chart_values import PROXY_PLACEHOLDER
 from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import SHORT_ENODE
@@ -253,9 +254,7 @@ def node_set(
     if has_proxy(chart):
         with_token = TOKEN_PROXY in chart.step.patches
         container["volumeMounts"].append({"name": "ipc", "mountPath": rpc_interfaces.IPC_FOLDER})
-        containers.append(
-            rpc_interfaces.build_proxy(HOOKS_IMAGE, rpc_interfaces.PLACEHOLDER_SCRIPT, with_token=with_token)
-        )
+        containers.append(rpc_interfaces.build_proxy(HOOKS_IMAGE, PROXY_PLACEHOLDER, with_token=with_token))
         volumes = [*volumes, *rpc_interfaces.build_proxy_volumes(name, with_token=with_token)]
     labels = manifest_builders.labels(
         release, namespace, name=f"{variant.name}-statefulset", component=variant.name, part_of=name, app=release
