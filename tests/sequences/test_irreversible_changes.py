@@ -275,5 +275,6 @@ async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
     operator.write_preset({**own, "clusters": [{"name": "eu", "context": "west"}], "organizations": moved}, "named eu")
     await assert_refused(operator, "rename cluster eu back to east")
     operator.write_preset({**own, "clusters": [{"name": "east", "context": "west"}]}, "with the new context")
-    await assert_succeeds(operator)
+    await assert_refused(operator, "--allow-destructive lost-data/alpha")  # the backup has no volumes
+    await assert_succeeds(operator, "bevel-tui deploy --preset net.yaml --yes --allow-destructive lost-data/alpha")
     assert all(key in keys for key in read_data(operator, "west", "alpha-bes").values())

@@ -110,7 +110,7 @@ besu:cluster-forbidden:
   export-name: exit 0
   forget-last-cluster: exit 0 0
   purge: exit 3
-  purge-as-first: exit 0
+  purge-as-first: exit 2
   purge-as-last: exit 3
   purge-namesake: exit 3
   renew-all: exit 3
