@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from bevel_tui.records.errors import ExitCode
@@ -19,6 +21,20 @@ def test_every_fault_has_a_case():
     assert {name for name, case in CASES.items() if "first_run" in case} == BY_NAME.keys(), (
         "update tests/remedies/cases.toml"
     )
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize(
+    ("fault", "code"), [("vault-sealed", "VLT-SEALED"), ("init-crash", "POD-INIT"), ("image-denied", "POD-IMG-AUTH")]
+)
+def test_a_failed_job_is_one_problem_without_the_kubelets_words(tmp_path, fault, code):
+    async def deploy():
+        async with start_clusters(tmp_path, CASES[fault]["first_run"][0], fault) as user:
+            return await user.deploy("--yes")
+
+    output = run_in_virtual_time(deploy()).output
+    assert re.findall(r"\[([A-Z]+-[A-Z-]+)\]", output) == [code], output
+    assert "ErrImagePull" not in output
 
 
 @pytest.mark.sandbox

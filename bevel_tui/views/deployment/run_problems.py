@@ -37,6 +37,8 @@ _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
 _CONTINUE = advise("To look for the cause, run ", DIAGNOSE, ". The same deployment continues where this one stopped.")
 _JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
+#: These only say that a container has exited, so any other error of its pod says more.
+_CONTAINER_FAILURES = ("POD-CRASH", "POD-INIT")
 
 
 def draw_open_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:
@@ -71,7 +73,7 @@ def _select_findings(step: StepView, *, is_brief: bool) -> list[Finding]:
     """
     traced = [finding for finding in step.findings if finding.trace is not None]
     if not traced:
-        return step.findings
+        return _merge_failed_jobs(step.findings, is_brief=is_brief)
     others = [finding for finding in reversed(step.findings) if finding.trace is None]
     others.sort(key=lambda finding: (not finding.terminal, finding.severity != "error"))
     if not others:
@@ -80,6 +82,22 @@ def _select_findings(step: StepView, *, is_brief: bool) -> list[Finding]:
         first, *rest = traced
         return [first.model_copy(update={"evidence": (*first.evidence, others[0].cause)}), *rest]
     return [*traced, others[0].with_advice("Repair the path first. If the step still fails: " + others[0].advice)]
+
+
+def _merge_failed_jobs(findings: Sequence[Finding], *, is_brief: bool) -> list[Finding]:
+    """Put the finding that explains a failed Job in the Job's place. With `is_brief`, omit its repetitions."""
+    merged = list(findings)
+    for job in (finding for finding in findings if finding.code in _JOB_FAILURES):
+        of_pods = [one for one in merged if one.kind == "Pod" and (one.name or "").startswith(f"{job.name}-")]
+        if not of_pods:
+            continue
+        best = min(of_pods, key=lambda one: (one.severity != "error", one.code in _CONTAINER_FAILURES))
+        cause = best if best.severity == "error" else best.model_copy(update={"severity": job.severity})
+        repetitions = [] if is_brief else [job, *(one for one in of_pods if one is not best)]
+        merged = [one for one in merged if one not in of_pods]
+        index = merged.index(job)
+        merged[index : index + 1] = [cause, *repetitions]
+    return merged
 
 
 def list_run_problems(view: RunView, *, is_brief: bool = True) -> list[Problem]:
