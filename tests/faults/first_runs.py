@@ -217,9 +217,10 @@ def assert_failure_is_reported(run: RecordedRun, exit_code: int) -> None:
         command = shown.command if shown is on_board and shown.effect != "reads" else ""
         parts = [part for line in split_sequence(command) for part in line.split(" && ")]
         arguments = [part.partition(" ")[2] for part in parts]  # a command adds its --kubeconfig
-        if name == "command" and _keep_letters(cause) not in _keep_letters(text):
-            cause = f"[{shown.code}]" if shown.code else cause  # a live run has a short form, which the journal lacks
-        for expected in (cause, hops, *arguments):
+        sentences = cause.split(". ") if name == "command" else [cause]  # a live run draws the path between them
+        if name == "command" and shown.code and _keep_letters(sentences[0]) not in _keep_letters(text):
+            sentences = [f"[{shown.code}]"]  # it also has a short form of some causes, which the journal lacks
+        for expected in (*sentences, hops, *arguments):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
 
 
