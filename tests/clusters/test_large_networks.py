@@ -78,7 +78,7 @@ class FakeNetwork:
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(node_querier, "read_shape", lambda _: replace(self.shape, metrics=metrics))
             patch.setattr(query_process, "_send_request", self.send_request)
-            nodes = await query_nodes(snapshot, self.facts, dict.fromkeys(CLUSTERS, self))
+            nodes = await query_nodes(snapshot, self.facts, dict.fromkeys(CLUSTERS, self), read_access=None)
         return replace(snapshot, answers=nodes.answers, ledgers=nodes.figures)
 
     async def judge(self):

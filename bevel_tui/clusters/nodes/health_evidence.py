@@ -15,6 +15,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_nodes, recount_requests
+from bevel_tui.clusters.nodes.write_trials import ClientAccess
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot, ListedVoters, NetworkFacts, Snapshot
@@ -66,6 +67,7 @@ async def query_ledger(
     network: NetworkFacts,
     clients: Mapping[str, ClusterClient],
     read_voters: Callable[[], Awaitable[tuple[ListedVoters, ...]]],
+    read_access: Callable[[], Awaitable[ClientAccess]],
     earlier: NodeAnswers = NO_ANSWERS,
     *,
     relays: bool = True,
@@ -76,7 +78,7 @@ async def query_ledger(
     With `recounts`, the nodes are sampled until it is clear whether their clients' requests succeed. The voters are
     only read if consensus appears to be down while a node responds, because only then can they change the verdict.
     """
-    nodes = await query_nodes(snapshot, network, clients, earlier, relays=relays)
+    nodes = await query_nodes(snapshot, network, clients, read_access, earlier, relays=relays)
     if recounts:
         nodes = await recount_requests(snapshot, network, clients, nodes)
     snapshot = replace(snapshot, answers=nodes.answers, ledgers=nodes.figures)

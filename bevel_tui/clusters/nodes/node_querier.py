@@ -114,13 +114,20 @@ class NodeQuerier:
     async def read_metrics(self, state: NodeState) -> None:
         await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
 
-    def _store_page(self, state: NodeState, page: str, asked: float) -> None:
+    def make_blank(self, state: NodeState, asked: float) -> LedgerMetrics:
+        """Return figures that only say which node was asked, and when."""
         node = state.node
+        return LedgerMetrics(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
+
+    def store_figures(self, state: NodeState, current: Sequence[LedgerMetrics]) -> None:
+        """Replace a node's figures, adding how long they have been unchanged."""
+        earlier = {one.channel: one for one in self.figures.get(state.node.id, ())}
+        self.figures[state.node.id] = tuple(add_durations(one, earlier.get(one.channel)) for one in current)
+
+    def _store_page(self, state: NodeState, page: str, asked: float) -> None:
         start = identify_start(state)
-        blank = LedgerMetrics(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
-        earlier = {one.channel: one for one in self.figures.get(node.id, ())}
-        current = [_account_for_delay(one, time.time()) for one in self.metrics.read_page(page, blank)]
-        self.figures[node.id] = tuple(add_durations(one, earlier.get(one.channel)) for one in current)
+        figures = self.metrics.read_page(page, self.make_blank(state, asked))
+        self.store_figures(state, [_account_for_delay(one, time.time()) for one in figures])
         earlier_counts = {(one.step, one.channel, one.contract): one for one in self.requests.get(start, ())}
         all_counts = [replace(counts, asked=asked) for counts in self.metrics.read_requests(page)]
         self.requests[start] = tuple(

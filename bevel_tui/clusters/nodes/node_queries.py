@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import replace
 from itertools import chain, starmap
@@ -20,6 +20,7 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.port_forward import record_refusals
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes, keep_uncompared
+from bevel_tui.clusters.nodes.foreign_voters import poll_foreign_voters
 from bevel_tui.clusters.nodes.node_polls import (
     POLL_INTERVAL,
     poll_leaderless_voters,
@@ -41,6 +42,8 @@ from bevel_tui.clusters.nodes.past_errors import identify_errors, read_past_erro
 from bevel_tui.clusters.nodes.query_process import ProcessResponse, query_process
 from bevel_tui.clusters.nodes.relayed_reads import query_contract_servers, query_partners
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
+from bevel_tui.clusters.nodes.voter_dials import add_voter_dials
+from bevel_tui.clusters.nodes.write_trials import ClientAccess
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.request_errors import is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states
@@ -77,6 +80,7 @@ async def query_nodes(
     snapshot: Snapshot,
     network: NetworkFacts,
     clients: Mapping[str, ClusterClient],
+    read_access: Callable[[], Awaitable[ClientAccess]],
     earlier: NodeAnswers = NO_ANSWERS,
     *,
     relays: bool = True,
@@ -85,7 +89,7 @@ async def query_nodes(
 
     Counters are compared with those in `earlier`. If `relays` is false, the results of relayed reads in `earlier` are
     reused instead of being repeated, because every such read shows up in the logs of both nodes. The same goes for the
-    platform's logged questions, and block hashes are not read.
+    platform's logged questions, and block hashes are not read. `read_access` is only called to ask other operators' voters.
     """
     querier = NodeQuerier.create(network, clients, earlier.answers)
     if querier is None:
@@ -118,6 +122,9 @@ async def query_nodes(
                 break
         await poll_leaderless_voters(querier, states)  # slow voters had not responded when the first poll began
         await poll_voters_behind(querier, states)
+        answers, _ = await gather_or_stop(
+            add_voter_dials(querier, snapshot, states, answers), poll_foreign_voters(querier, states, read_access)
+        )
         if not earlier.figures:  # a caller that keeps querying sees the next block anyway
             await poll_next_block(querier, snapshot, states)
         figures = tuple(chain(*querier.figures.values()))

@@ -28,6 +28,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.relations.missing_corrections import list_missing_corrections
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.client_routes import ClientRoute
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, WriteTest
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -50,10 +51,10 @@ _MAX_CONCURRENT_TRIALS = 16
 
 @dataclass(frozen=True, slots=True)
 class ClientAccess:
-    """The planned endpoints of a network, and our clusters by the names that its preset gives them."""
+    """The plan of a network, and our clusters by the names that its preset gives them."""
 
     network: Network
-    endpoints: Sequence[Endpoint]
+    plan: Plan
     clusters: Mapping[str, ConnectedCluster]
 
 
@@ -171,7 +172,7 @@ class _WriteTester:
 
     def _find_endpoint(self, access: ClientAccess, state: NodeState) -> Endpoint:
         wanted = (state.node.organization, state.node.release, self.test.probe)
-        for endpoint in access.endpoints:
+        for endpoint in access.plan.endpoints:
             is_wanted = (endpoint.organization, endpoint.release, endpoint.probe) == wanted
             if is_wanted and endpoint.cluster in access.clusters:
                 return endpoint

@@ -28,6 +28,13 @@ def _find_failures(states: Sequence[NodeState]) -> dict[Direction, NodeDial]:
     return failures
 
 
+def read_dialled_links(states: Sequence[NodeState]) -> dict[Direction, bool]:
+    """Return whether a new connection has succeeded, for each direction in which one was tried."""
+    failures = _find_failures(states)
+    tried = (direction for direction, dials in _group_dials(states).items() if any(dial.outcome for dial in dials))
+    return {direction: direction not in failures for direction in tried}
+
+
 def describe_failed_links(states: Sequence[NodeState]) -> dict[Direction, str]:
     """Return a clause for each direction in which every new connection has failed."""
     return {

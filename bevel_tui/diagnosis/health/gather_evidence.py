@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.compared_states import list_uncompared
 from bevel_tui.diagnosis.health.dialled_links import (
     describe_failed_links,
     describe_untested_links,
+    read_dialled_links,
     vouch_for_dialled_nodes,
 )
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
@@ -80,7 +81,7 @@ def gather_evidence(
         cut_reasons=_describe_cuts(health),
         unreached=unreached,
         unreached_reasons=_describe_unreached(health, unreached),
-        probes=_read_probes(snapshot),
+        probes=read_dialled_links(health.nodes) | _read_probes(snapshot),
         joins_chain=shape.network.platform.joins_chain,
         pace=shape.pace,
         failed_links=describe_failed_links(health.nodes),

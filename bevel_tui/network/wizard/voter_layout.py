@@ -22,7 +22,7 @@ def spread_voters(platform: str, homes: Sequence[str], *, is_consortium: bool = 
 
     The first organization in a cluster runs all of its voters, so adding a second one changes no other. The list is
     empty if the platform has no layout that survives the loss of one of these clusters. In a consortium, every cluster
-    gets a voter even then, because an operator's own voter is what tells `status` that the ledger has a quorum.
+    gets a voter even then, so that no company alone decides the order of transactions.
     """
     record = registry.platform(platform)
     if record.voter_counts is None:

@@ -152,8 +152,10 @@ async def query_nodes_once(
     clients = _list_clients(watching, network)
     read_voters = partial(_read_voters, watching, network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
-    snapshot, facts = await query_ledger(watching.now(), recorded, clients, read_voters, earlier, relays=relays)
     read_access = partial(_read_client_access, watching, network) if probes_endpoints else _refuse_client_access
+    snapshot, facts = await query_ledger(
+        watching.now(), recorded, clients, read_voters, read_access, earlier, relays=relays
+    )
     snapshot = await add_write_trials(snapshot, facts, read_access, earlier.answers, is_quiet=not relays)
     if relays or not any(answer.contract for answer in snapshot.answers):
         snapshot = await _query_external_contracts(snapshot, facts, clients, earlier)
@@ -173,8 +175,7 @@ async def _read_client_access(watching: CheckedClusters, name: str) -> ClientAcc
     network = next((one for one in watching.running_networks() if one.name == name), None)
     if network is None:
         raise NotAskedError("skipped", "the network is not running")
-    endpoints = _plan_running_network(watching, network).endpoints
-    return ClientAccess(network, endpoints, await open_own_clusters(watching, network))
+    return ClientAccess(network, _plan_running_network(watching, network), await open_own_clusters(watching, network))
 
 
 def _plan_running_network(watching: CheckedClusters, network: Network) -> Plan:

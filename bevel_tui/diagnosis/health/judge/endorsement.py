@@ -215,7 +215,8 @@ class EndorsementJudge:
         if count_seen(own) >= len(list_expected_peers(self._peers, organization)):
             seen = (report for report in self._reports if report.figures.organization not in unconfirmed)
             connected = connected | {report.source.cluster for report in seen}
-        return self._judge_path_to_voters(cluster, connected)
+        relayed = {peer.cluster for peer in self._peers if self._has_answered_relay(peer.node, own)}
+        return self._judge_path_to_voters(cluster, connected | relayed)
 
     def _is_failing_over(self, own: Sequence[NodeReport]) -> bool:
         """Return whether an organization's peers may not have noticed yet that a cluster is lost.

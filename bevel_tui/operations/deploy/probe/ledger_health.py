@@ -108,7 +108,8 @@ async def check_ledger_health(
     for result in list_revised_checks(snapshot):
         revise(result)
     snapshot = await _add_contract_responses(snapshot, clusters, retry)
-    (line,) = list_ledger_lines(await _add_write_trials(snapshot, proposal, clusters))
+    read_access = partial(_read_client_access, proposal, clusters)
+    (line,) = list_ledger_lines(await add_write_trials(snapshot, snapshot.networks[0], read_access))
     line = _name_silent_clusters(line, proposal)
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
@@ -172,13 +173,8 @@ async def _add_contract_responses(
     return replace(snapshot, answers=snapshot.answers + answers) if answers else snapshot
 
 
-async def _add_write_trials(
-    snapshot: Snapshot, proposal: Proposal, clusters: Mapping[str, ConnectedCluster]
-) -> Snapshot:
-    async def read_access() -> ClientAccess:
-        return ClientAccess(proposal.reachable_network, proposal.plan.endpoints, clusters)
-
-    return await add_write_trials(snapshot, snapshot.networks[0], read_access)
+async def _read_client_access(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> ClientAccess:
+    return ClientAccess(proposal.reachable_network, proposal.plan, clusters)
 
 
 async def query_until_resolved(
@@ -247,7 +243,8 @@ async def read_health(
         reads = (_add_marked_claims(cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
         snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
     read_voters = partial(read_listed_voters, network, plan, recorded_state, clusters)
-    snapshot, facts = await query_ledger(snapshot, facts, clients, read_voters, recounts=True)
+    read_access = partial(_read_client_access, proposal, clusters)
+    snapshot, facts = await query_ledger(snapshot, facts, clients, read_voters, read_access, recounts=True)
     snapshot = await _add_measurements(snapshot, clients)
     return snapshot, evaluate_health(snapshot, facts)
 

@@ -1,19 +1,21 @@
 """Ask a peer or an orderer for its newest blocks through its gateway, as a member of its channels.
 
-This is how an operator learns the heights of other operators' nodes, whose metrics have no route.
+This is how an operator learns about other operators' nodes, whose metrics have no route. An orderer without a leader
+refuses a request that needs one, which shows whether it has one [fabric: common/deliver/deliver.go].
 """
 
 from __future__ import annotations
 
 import base64
 import ssl
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.fabric.channel_members import list_orderers
 from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
 from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_PREFIX
 from bevel_tui.platforms.fabric.messages.block_format import find_certificates
@@ -26,10 +28,14 @@ from bevel_tui.reachability.protocols.client_certificate import create_client_co
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, open_grpc
 from bevel_tui.reachability.protocols.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.system.tasks import gather_all
 
 _NOT_FOUND = 404
+_NO_LEADER = 503
+#: With this many orderers, each keeps delivering after it has lost its leader [fabric: consensus/etcdraft/chain.go].
+_UNTELLING_COUNT = 2
 _FAILURES = (NotAskedError, GrpcError, ProbeError, OSError, ssl.SSLError, ValueError)
 
 
@@ -49,15 +55,34 @@ async def read_signed_heights(
     if not wanted or len(known_readers) < len(wanted):
         return None
     with suppress(*_FAILURES):
-        requests = [
-            make_seek_request(name, None, await read_signer(reader, reader.node.release), reader.read_time())
-            for name, reader in known_readers.items()
-        ]
+        requests = await _make_requests(known_readers, needs_leader=False)
+        if node.role == "orderer":
+            requests += await _make_requests(known_readers, needs_leader=True)
         roots = access.trust.pem if access.trust else await _collect_roots(own_nodes, node, wanted)
         async with open_grpc(access.target, create_client_context(roots)) as connection:
             responses = await connection.call_all(DELIVER[node.role], requests, access.target.timeout)
-        return _read_responses(dict(zip(known_readers, responses, strict=True)))
+        count = len(known_readers)
+        leaders = [_read_leader(own_nodes[0].network, response) for response in responses[count:]]
+        heads = dict(zip(known_readers, responses[:count], strict=True))
+        return _read_responses(heads, dict(zip(known_readers, leaders, strict=False)))
     return None
+
+
+async def _make_requests(readers: Mapping[str, QuestionSession], *, needs_leader: bool) -> list[bytes]:
+    requests = []
+    for channel, reader in readers.items():
+        signer = await read_signer(reader, reader.node.release)
+        requests.append(make_seek_request(channel, None, signer, reader.read_time(), needs_leader=needs_leader))
+    return requests
+
+
+def _read_leader(network: Network, response: bytes | GrpcError) -> bool | None:
+    """Return whether an orderer has a leader, or None if its response to a request that needs one does not show that."""
+    if isinstance(response, GrpcError):
+        return None
+    if read_number(response, 1) == _NO_LEADER:
+        return False
+    return True if read_bytes(response, 2) and len(list_orderers(network)) != _UNTELLING_COUNT else None
 
 
 def _is_member(node: LedgerNode, channel: Channel) -> bool:
@@ -71,13 +96,16 @@ def _choose_reader(own_nodes: Sequence[QuestionSession], node: LedgerNode, chann
     return next(iter((*participants, *orderers)), None)
 
 
-def _read_responses(responses: dict[str, bytes | GrpcError]) -> list[LedgerMetrics] | None:
+def _read_responses(
+    responses: Mapping[str, bytes | GrpcError], leaders: Mapping[str, bool | None]
+) -> list[LedgerMetrics] | None:
     heights = []
     for channel, response in responses.items():
         if isinstance(response, GrpcError):
             return None
         if block := read_bytes(response, 2):
-            heights.append(replace(UNNAMED, channel=channel, height=read_number(block, 1, 1)))
+            height = read_number(block, 1, 1)
+            heights.append(replace(UNNAMED, channel=channel, height=height, has_leader=leaders.get(channel)))
         elif read_number(response, 1) != _NOT_FOUND:
             return None
     return heights

@@ -1,0 +1,73 @@
+"""An operator who runs no orderer learns from the others' orderers whether the channel works."""
+
+import asyncio
+import json
+
+import pytest
+
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.faults.partition import set_firewall
+from tests.consortium.operators import describe_fabric, start_consortium
+from tests.virtual_clock import in_virtual_time
+
+pytestmark = pytest.mark.timeout(600)
+
+
+def describe_peer_only(orderers):
+    document = describe_fabric(("maker", "carrier"))
+    document["platform"]["chaincodes"] = []
+    for organization, count in zip(document["organizations"], (orderers, 0), strict=True):
+        organization["fabric"]["orderers"] = count
+    return document
+
+
+async def read_status(consortium):
+    result = await consortium.run("carrier", "status PRESET -o json")
+    return result.code, json.loads(result.output[result.output.index("{\n") :])["network_states"]["trade"]
+
+
+async def run_orderers(consortium, count):
+    """Run only the founder's first `count` orderers."""
+    client = consortium.sandbox.runtime.world.sites["own-east"].client
+    nodes = [node for node in map(KubeObject, await client.list("apps/v1", "StatefulSet")) if "orderer" in node.name]
+    for index, node in enumerate(nodes):
+        await client.patch(node.ref, {"spec": {"replicas": int(index < count)}})
+    await asyncio.sleep(90)
+
+
+@in_virtual_time
+async def test_status_follows_the_quorum_of_another_operators_orderers(tmp_path):
+    async with start_consortium(tmp_path, describe_peer_only(3)) as consortium:
+        await consortium.take_turns()
+        codes = []
+        for count in (3, 2, 1, 0, 3):
+            await run_orderers(consortium, count)
+            code, state = await read_status(consortium)
+            codes.append((code, state))
+        assert codes == [(0, "running"), (0, "running"), (7, "down"), (9, "unknown"), (0, "running")]
+
+
+@in_virtual_time
+async def test_status_tests_the_link_to_a_cluster_that_only_has_orderers(tmp_path):
+    document = describe_peer_only(1)
+    document["organizations"][0]["fabric"]["peers"] = 0
+    document["platform"]["channels"][0]["participants"] = ["carrier"]
+    async with start_consortium(tmp_path, document) as consortium:
+        await consortium.take_turns()
+        await run_orderers(consortium, 1)
+        assert await read_status(consortium) == (0, "running")
+
+        clients = {name: site.client for name, site in consortium.sandbox.runtime.world.sites.items()}
+        await set_firewall(clients, "own-west", is_cut=True)
+        result = await consortium.run("carrier", "status PRESET")
+        assert result.code == 9
+        assert "? carrier's clients: a pod in west could not reach east" in result.output.splitlines()
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_two_orderers_that_respond_prove_no_leader(tmp_path):
+    async with start_consortium(tmp_path, describe_peer_only(2)) as consortium:
+        await consortium.take_turns()
+        await run_orderers(consortium, 2)
+        assert (await read_status(consortium))[0] == 9
