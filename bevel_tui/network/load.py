@@ -19,6 +19,7 @@ from pydantic_core import ErrorDetails
 from bevel_tui.network import foreign_files, rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
+from bevel_tui.network.empty_lists import check_empty_lists
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.platforms.common import partner_file
 from bevel_tui.platforms.common.chain_id import is_chain_id_omitted, without_chain_id
@@ -261,7 +262,7 @@ def _validate_tree(tree: Tree, folder: Path | str | None = None) -> tuple[Networ
         return None, problems
     network, errors = _build_network(tree.data, folder)
     if network is not None:
-        return network, problems + rules.problems(network)
+        return network, [*problems, *check_empty_lists(network), *rules.problems(network)]
     refused = validation_messages.translate_errors(_check_intended_values(tree, errors, folder), tree.texts)
     problems += refused
     patched = _replace_invalid_values(tree.data, refused)
@@ -269,7 +270,8 @@ def _validate_tree(tree: Tree, folder: Path | str | None = None) -> tuple[Networ
     if network is not None:
         # the rules must not report on the substituted values
         replaced_paths = [p.path for p in refused]
-        problems += [p for p in rules.problems(network) if not any(_paths_overlap(p.path, t) for t in replaced_paths)]
+        found = (*check_empty_lists(network), *rules.problems(network))
+        problems += [p for p in found if not any(_paths_overlap(p.path, t) for t in replaced_paths)]
     return None, validation_messages.drop_typo_side_effects(problems)
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Annotated, Any, Literal, Self
+from dataclasses import dataclass
+from typing import Annotated, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
@@ -42,18 +42,12 @@ class Model(BaseModel):
     # The `Network` validator includes the validators of its parts, so few classes need to build their own.
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
-    def has_empty_list(self, name: str) -> bool:
-        """Return whether the preset sets a field to an empty list, instead of omitting it."""
-        return name in self.model_fields_set and getattr(self, name) == ()
 
-    def model_copy(self, *, update: Mapping[str, Any] | None = None, deep: bool = False) -> Self:
-        """Return a copy, in which a list that `update` resets to its empty default does not count as the user's."""
-        copied = super().model_copy(update=update, deep=deep)
-        for name in update or ():
-            is_emptied = copied.has_empty_list(name) and not self.has_empty_list(name)
-            if is_emptied and type(self).model_fields[name].default == ():
-                copied.model_fields_set.discard(name)
-        return copied
+@dataclass(frozen=True, slots=True)
+class EmptyMeans:
+    """Marks a list field whose default stands for more than "none". Users must omit it instead of leaving it empty."""
+
+    default: str
 
 
 class SecretRef(Model):

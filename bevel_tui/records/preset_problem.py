@@ -14,8 +14,6 @@ UNUSABLE = "unusable"
 #: `PresetProblem.code` for a value that the next program would reject. Earlier versions accepted such values, so a
 #: network that already has one can still be inspected, changed and removed.
 REJECTED = "value-rejected"
-#: `PresetProblem.code` and `Notice.code` for an empty list that stands for a default that cannot be undone
-EMPTY_LIST = "empty-list"
 
 
 @dataclass(frozen=True, slots=True)

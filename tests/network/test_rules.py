@@ -536,7 +536,6 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("charts", {"ledger": {"repository": "https://u:p@v.example.com"}})], {
         (E, "secret-in-url", "charts.ledger.repository")
     }),
-    (FABRIC, [("platform.channels", [])], {(W, "empty-list", "platform.channels")}),
     # indy
     (INDY, [("organizations.0.indy", {"endorser": True})], {(E, "trustee-missing", "organizations[0].indy.trustee")}),
     (INDY, [("organizations.1.indy.stewards", 3)], {(E, "stewards-few", "organizations")}),

@@ -30,7 +30,8 @@ def _leave_out(document: dict[str, Any], names: set[str]) -> dict[str, Any]:
     used = {each["cluster"] for each in smaller["organizations"]}
     smaller["clusters"] = [cluster for cluster in smaller["clusters"] if cluster["name"] in used]
     for channel in smaller["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel.get("participants", ()) if name not in names]
+        if "participants" in channel:
+            channel["participants"] = [name for name in channel["participants"] if name not in names]
     return smaller
 
 

@@ -273,7 +273,8 @@ async def give_up_cluster(operator: Operator, _: Random) -> bool:
     document["organizations"] = [one for one in document["organizations"] if one["name"] not in left]
     document["clusters"].remove(lost)
     for channel in document["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel.get("participants", ()) if name not in left]
+        if "participants" in channel:
+            channel["participants"] = [name for name in channel["participants"] if name not in left]
     operator.write_preset(document, f"without cluster {lost['name']} and {', '.join(sorted(left))}")
     operator.deployed = None  # nobody can deploy it again
     return True

@@ -138,7 +138,8 @@ async def _readmit(operator: Operator, judge: InvariantChecker, advice: str) -> 
     without = copy.deepcopy(document)
     without["organizations"] = [one for one in without["organizations"] if one["name"] != found[1]]
     for channel in without["platform"].get("channels") or ():
-        channel["participants"] = [name for name in channel.get("participants", ()) if name != found[1]]
+        if "participants" in channel:
+            channel["participants"] = [name for name in channel["participants"] if name != found[1]]
     operator.write_preset(without, f"without {found[1]}")
     removed = await operator.deploy(f"--allow-destructive {found[1]}")
     operator.write_preset(document, f"with {found[1]} again")

@@ -72,7 +72,6 @@ from bevel_tui.records.effects import (
 )
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.preset_problem import EMPTY_LIST
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 from bevel_tui.text.differing_parts import cut_to_difference
@@ -337,7 +336,7 @@ async def preview_deployment(
         if not obstacle.is_certain
     ]
     standing = {*STANDING_EFFECTS, CHANGES_PENDING, RESTRICTION_PENDING}
-    noted = (SETTING_KEPT, OBJECT_KEPT, OPTION_KEPT, EMPTY_LIST, SETTINGS_UNVERIFIED, DIGEST_UNSHARED)
+    noted = (SETTING_KEPT, OBJECT_KEPT, OPTION_KEPT, SETTINGS_UNVERIFIED, DIGEST_UNSHARED)
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in standing)
     unready_nodes = tuple(_list_unready_nodes(proposal))
     rows = list_change_rows(proposal) if changes else ()

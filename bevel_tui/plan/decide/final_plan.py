@@ -38,7 +38,6 @@ from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.decide.steps.repair_only import select_stored_preset
 from bevel_tui.plan.decide.steps.revocations import drop_finished_revocations
-from bevel_tui.plan.empty_lists import report_empty_lists
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.genesis_chain_id import correct_chain_id, find_genesis_chain_id
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -101,8 +100,6 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
         shared=find_other_networks(running, command.planner),
         downsized_clusters=frozenset(),
     )
-    if command.goal.runs_preset:
-        proposal = proposal.add_notices(report_empty_lists(preset))
     if recorded_state is None:
         proposal, recorded_state = _infer_recorded_state(proposal, preset)
     proposal = consortium.add_agreement(proposal)

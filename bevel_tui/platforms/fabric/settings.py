@@ -14,7 +14,7 @@ from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model
 from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile, is_address
-from bevel_tui.records.fields import Model, Name, SecretRef
+from bevel_tui.records.fields import EmptyMeans, Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.variables import Variables
 
@@ -66,7 +66,7 @@ class Channel(Model):
     """A Fabric channel."""
 
     name: ChannelName = Field(description="Name of the channel. You cannot change it later.")
-    participants: tuple[Name, ...] = Field(
+    participants: Annotated[tuple[Name, ...], EmptyMeans("every organization with peers")] = Field(
         (),
         description="Organizations that join the channel. Default: all organizations with peers, except external ones.",
         max_length=100,
@@ -211,12 +211,12 @@ class Chaincode(Model):
         None,
         description="Channel that the chaincode runs on. Default: the first channel; a running chaincode keeps its channel.",
     )
-    channels: tuple[ChannelName, ...] = Field(
+    channels: Annotated[tuple[ChannelName, ...], EmptyMeans("the chaincode's default channel")] = Field(
         (),
         description="Channels that the chaincode runs on. Use instead of `channel` for more than one.",
         max_length=50,
     )
-    organizations: tuple[Name, ...] = Field(
+    organizations: Annotated[tuple[Name, ...], EmptyMeans("all participants")] = Field(
         (),
         description=(
             "Organizations that install and approve the chaincode. The list must satisfy the "
@@ -403,7 +403,7 @@ class Fabric(PlatformSettings):
         description="The peers' state database. `couchdb` supports JSON queries; `leveldb` is faster and needs no extra container. "
         "You cannot change it later.",
     )
-    channels: tuple[Channel, ...] = Field(
+    channels: Annotated[tuple[Channel, ...], EmptyMeans("one channel for every organization with peers")] = Field(
         (),
         description="Channels to create. Default: a single channel named `allchannel` that includes all organizations.",
         max_length=50,

@@ -52,7 +52,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
     platform: dict[str, object] = {"version": version}
     channels = _describe_channels(participants, places, version)
     with_peers = [member.name for member in members if member.nodes["peers"]]
-    if channels != [{"name": DEFAULT_CHANNEL, "participants": with_peers}]:
+    if channels not in ([], [{"name": DEFAULT_CHANNEL, "participants": with_peers}]):
         platform["channels"] = channels
     return Description(platform=platform, members=members, unknown=unknown)
 

@@ -9,9 +9,9 @@ from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.partners import preset_rules
 from bevel_tui.platforms.fabric.rules import chaincode_rules, rejected_values
-from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, Channel, Fabric, FabricRoles
+from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import EMPTY_LIST, PresetProblem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.spelling_suggestions import suggest_word
 from bevel_tui.text.yaml_paths import YamlPath
@@ -109,39 +109,6 @@ def check_channels(network: Network) -> Iterator[PresetProblem]:
         yield error(
             "channel-empty", ("organizations",), "no organization has a peer, so no organization can join a channel"
         )
-
-
-def check_empty_lists(network: Network) -> Iterator[PresetProblem]:
-    """Warn about each empty list that reads as "none", but stands for a default that the ledger keeps."""
-    settings = network.platform
-    if not isinstance(settings, Fabric):
-        return
-    if settings.has_empty_list("channels"):
-        text = (
-            f"`channels: []` means the default channel {DEFAULT_CHANNEL}, which every organization with peers joins, "
-            "and Fabric cannot delete a channel; list the channels that you want"
-        )
-        yield warning(EMPTY_LIST, ("platform", "channels"), text)
-    for i, channel in enumerate(settings.channels):
-        if channel.has_empty_list("participants"):
-            text = (
-                f"`participants: []` means that every organization with peers joins channel {channel.name}, and keeps "
-                "the blocks that it receives; list the participants that you want"
-            )
-            yield warning(EMPTY_LIST, ("platform", "channels", i, "participants"), text)
-    for i, chaincode in enumerate(settings.chaincodes):
-        if chaincode.has_empty_list("channels") and chaincode.channel is None:
-            text = (
-                f"`channels: []` means that chaincode {chaincode.name} is committed on its default channel, and Fabric "
-                "cannot delete a definition; name a channel, or remove the chaincode"
-            )
-            yield warning(EMPTY_LIST, ("platform", "chaincodes", i, "channels"), text)
-        if chaincode.has_empty_list("organizations"):
-            text = (
-                f"`organizations: []` means that all participants install and approve chaincode {chaincode.name}, and "
-                "Fabric cannot delete a definition; list the organizations, or remove the chaincode"
-            )
-            yield warning(EMPTY_LIST, ("platform", "chaincodes", i, "organizations"), text)
 
 
 def _check_participants(channel: Channel, peer_counts: Mapping[str, int], path: YamlPath) -> Iterator[PresetProblem]:
@@ -266,7 +233,6 @@ RULES = (
     check_orderers,
     check_nodes,
     check_channels,
-    check_empty_lists,
     check_channel_hyphens,
     check_users,
     check_subjects,
