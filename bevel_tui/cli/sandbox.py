@@ -80,6 +80,7 @@ def up(
     """
     if clusters is not None and preset is not None:
         raise click.UsageError("--clusters and a preset cannot be used together.")
+    from bevel_tui.network.context_option import use_sandbox_contexts
     from bevel_tui.sandbox.faults.inject import parse_fault
     from bevel_tui.sandbox.imitations.catalogue import parse_imitation
     from bevel_tui.sandbox.process import run_foreground
@@ -88,9 +89,15 @@ def up(
         parse_fault(fault)  # report an unknown fault before starting any cluster
     contexts = [f"sandbox-{number + 1}" for number in range(clusters or 2)]
     domains: list[str] = []
+    deploy = "bevel-tui"  # the wizard
     if preset is not None:
-        network = api.load(preset)
-        contexts = list(dict.fromkeys(cluster.context for cluster in network.clusters))
+        stated = api.load(preset)
+        network = use_sandbox_contexts(stated)
+        contexts = [cluster.context for cluster in network.clusters]
+        deploy += f" deploy {spell_preset(preset) if Path(preset).is_file() else quoted(preset)}"
+        for cluster in network.clusters:
+            if cluster not in stated.clusters:  # --context also overrides a kubeconfig that leads to a real cluster
+                deploy += f" --context {quoted(f'{cluster.name}={cluster.context}')}"
         domains = [cluster.domain for cluster in network.clusters if cluster.domain]
     for imitation in imitations:
         parse_imitation(imitation, contexts)
@@ -98,9 +105,6 @@ def up(
     def ready(kubeconfig: Path) -> None:
         if not (sys.stdout.isatty() and sys.stderr.isatty()):  # scripts read the path from the first line
             click.echo(kubeconfig)
-        deploy = "bevel-tui"  # the wizard
-        if preset:
-            deploy = f"bevel-tui deploy {spell_preset(preset) if Path(preset).is_file() else quoted(preset)}"
         get_nodes = kubectl(None, "get nodes").for_context(contexts[0])
         print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"

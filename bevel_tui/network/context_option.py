@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.free_names import free_name
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.platforms.registry import platform
@@ -34,6 +35,17 @@ def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
         for cluster in network.clusters
     )
     return network.model_copy(update={"clusters": clusters}) if chosen else network
+
+
+def use_sandbox_contexts(network: Network) -> Network:
+    """Give each cluster a context of its own in a sandbox's kubeconfig. Where possible, that is the preset's."""
+    taken = {cluster.context for cluster in network.clusters}
+    contexts: dict[str, str] = {}
+    for cluster in network.clusters:
+        is_usable = cluster.context and cluster.context not in contexts.values()
+        contexts[cluster.name] = cluster.context if is_usable else free_name(f"sandbox-{cluster.name}", taken)
+        taken.add(contexts[cluster.name])
+    return use_contexts(network, (f"{name}={context}" for name, context in contexts.items()))
 
 
 def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str]:

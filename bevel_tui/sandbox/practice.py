@@ -8,6 +8,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
+from bevel_tui.network.context_option import use_sandbox_contexts
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.needed_ranges import admit_sandbox
@@ -31,16 +32,16 @@ async def simulate_clusters(network: Network, *, speed: float) -> AsyncIterator[
 
     Raise BevelError(SANDBOX) if the sandbox cannot start.
     """
-    clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
+    network = use_sandbox_contexts(network)
     handle = await start(
-        list(dict.fromkeys(cluster.context for cluster in clusters)),
+        [cluster.context for cluster in network.clusters],
         speed=speed,
-        domains=[cluster.domain for cluster in clusters if cluster.domain],
+        domains=[cluster.domain for cluster in network.clusters if cluster.domain],
     )
     try:
         await create_dns_credentials(network, str(handle.kubeconfig))
         await create_gateways(network, str(handle.kubeconfig))
-        yield admit_sandbox(network.model_copy(update={"clusters": clusters})), str(handle.kubeconfig)
+        yield admit_sandbox(network), str(handle.kubeconfig)
     finally:
         await handle.stop()
 
