@@ -60,7 +60,7 @@ def command(
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.diagnosis.certificate_list import SOON
 
-    networks, contexts, namespaces = options.choose_scope(file, preset)
+    networks, contexts, namespaces = options.choose_scope(file, preset, is_required=True)
     if file is not None:
         expiry = api.expiry(api.load_snapshot(file))
     else:

@@ -87,7 +87,11 @@ def command(
         raise click.UsageError(
             f"{option} saves a key from a cluster, so it cannot be used with --offline, -o text or -o json."
         )
-    network = options.load_network(preset, decide=False) if offline else options.load_deployed(preset)
+    form = options.chosen_format()
+    if offline:
+        network = options.load_network(preset, decide=False)
+    else:  # the addresses alone follow from the preset
+        network = options.load_deployed(preset, is_required=form is None)
     if network.has_undecided_domains:
         raise BevelError(
             Code.USAGE,
@@ -95,7 +99,6 @@ def command(
             remedy="Deploy the network first. With --offline, specify the domains: --domain CLUSTER=DOMAIN.",
         )
     plan = _find_plan(network, kubeconfig, offline=offline)
-    form = options.chosen_format()
     if form is not None:
         _print_addresses(network, plan, form)
         return

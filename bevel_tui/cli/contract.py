@@ -153,8 +153,9 @@ def contract_deploy(**given: Any) -> None:
     }
     run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone())
     # `deploy --local NAME` deploys the stored preset, so a local network retains the contract without a file.
-    if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
-        network = options.load_deployed(preset, decide=False)
+    is_transaction = contracts.add_contract(network, source) is None
+    if is_transaction or (local and options.is_name(preset, network)):
+        network = options.load_deployed(preset, decide=False, is_required=is_transaction)
     else:
         preset_text = _edit_preset(preset, source)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
@@ -178,7 +179,7 @@ def contract_invoke(**given: Any) -> None:
       bevel-tui contract invoke assets CreateAsset a1 blue 5
     """
     call = _read_call(given)
-    network = options.load_deployed(given["preset"])
+    network = options.load_deployed(given["preset"], is_required=True)
     _print_result(asyncio.run(contracts.invoke_contract(network, call, kubeconfig=given["kubeconfig"])), given)
 
 
@@ -192,7 +193,7 @@ def contract_query(**given: Any) -> None:
       bevel-tui contract query assets ReadAsset a1
     """
     call = _read_call(given)
-    network = options.load_deployed(given["preset"])
+    network = options.load_deployed(given["preset"], is_required=True)
     result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))
     _print_result(result, given, only_value=True)
 

@@ -66,7 +66,7 @@ def command(entry: str | None, preset: str | None, **given: Any) -> int:
     arguments = LedgerArguments(**given)
     if entry is not None and (arguments.follow or arguments.since is not None):
         raise click.UsageError("--follow and --since apply only to lists. Omit them to print one block or transaction.")
-    network = options.load_deployed(preset)
+    network = options.load_deployed(preset, is_required=True)
     _require_known_names(network, arguments)
     if entry is not None:
         return asyncio.run(_print_entry(network, entry, arguments))

@@ -584,11 +584,12 @@ def get_left_alone() -> tuple[str, ...]:
     return left_alone
 
 
-def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
+def load_deployed(preset: str | None, *, decide: bool = True, is_required: bool = False) -> Network:
     """Load the network as stored in its clusters, for commands that do not deploy.
 
     If a preset is given, it is only used to identify the network and to reach its clusters. If the clusters have not
-    stored the network, this behaves like `load_network`. Raises BevelError.
+    stored the network, this behaves like `load_network`, unless it `is_required` and is proven not to be deployed.
+    Raises BevelError.
     """
     network = load_network(preset, decide=False)
     if get_found_network() is not None:
@@ -596,10 +597,13 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network.context_option import has_edits
+    from bevel_tui.operations.deploy.inspection.stored_preset import refuse_undeployed
     from bevel_tui.system.tasks import run_blocking
 
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     deployed = run_blocking(read_deployed(network, kubeconfig=kubeconfig))
+    if deployed is None and is_required:
+        run_blocking(refuse_undeployed(network, kubeconfig))
     if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from the deployed preset, which this command uses instead.")
         _write_note(f"To see the difference: {bevel_tui_command(ANY_PRESET, 'plan --diff').spell()}")
@@ -612,11 +616,11 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
 
 
 def choose_scope(
-    snapshot_file: Path | None, preset: str | None
+    snapshot_file: Path | None, preset: str | None, *, is_required: bool = False
 ) -> tuple[list[Network], tuple[str, ...], tuple[str, ...]]:
     """Return the networks, contexts and namespaces to inspect, for a command that reads clusters or a snapshot.
 
-    Raises BevelError or click.UsageError.
+    For `is_required`, see `load_deployed`. Raises BevelError or click.UsageError.
     """
     contexts = get_context_options()
     namespaces = get_namespace_options()
@@ -624,7 +628,8 @@ def choose_scope(
         raise click.UsageError("--snapshot cannot be combined with --preset, --context or -n.")
     if preset is None or snapshot_file is not None:
         return [], contexts, namespaces
-    return [load_deployed(preset)], (), namespaces  # --context is already applied to the network
+    network = load_deployed(preset, is_required=is_required)
+    return [network], (), namespaces  # --context is already applied to the network
 
 
 def _write_note(text: str) -> None:

@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager, suppress
 
 from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.logins import time_limit, wait_for_logins
 from bevel_tui.clusters.state import recorded_state_store
 from bevel_tui.network.context_option import use_operator_settings
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.plan.observed.operators import read_operators
 from bevel_tui.plan.ownership import list_own_clusters
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.system.tasks import run_tasks
+from bevel_tui.records.remedy import advise
+from bevel_tui.system.tasks import gather_or_stop, run_tasks
+from bevel_tui.text.enumerations import join_names
 
 #: How long to wait for an inventory, which may replace the preset's example domains.
 _INVENTORY_TIMEOUT_SECONDS = 10.0
@@ -66,7 +71,7 @@ async def read_histories(
     """Return the network's records from enough of this operator's clusters to include the newest.
 
     With `is_required`, the records are the command's only input. Slow clusters then get the full time, and a cluster's
-    BevelError is raised if the others have no records.
+    BevelError is raised if the others have no records, as is that of `refuse_undeployed`.
     """
     used = list_own_clusters(network)
     reads = [
@@ -98,14 +103,53 @@ async def read_histories(
             raise errors[0]
         if len(histories) < len(reads):
             raise BevelError(Code.CLUSTER_UNREACHABLE, f"The clusters of network {network.name} did not respond.")
+        await refuse_undeployed(network, kubeconfig)
     return histories
 
 
+async def refuse_undeployed(network: Network, kubeconfig: str | None) -> None:
+    """Raise BevelError(USAGE) if all of this operator's clusters respond, and none has the network's records or nodes.
+
+    Missing records alone prove nothing, because an exported network runs without them.
+    """
+    used = list_own_clusters(network)
+    clusters = [cluster for cluster in network.clusters if cluster.name in used]
+    try:
+        async with time_limit(_INVENTORY_TIMEOUT_SECONDS):
+            answers = await gather_or_stop(*(_has_network(network, cluster, kubeconfig) for cluster in clusters))
+    except (BevelError, TimeoutError):  # the command itself reports a cluster that it cannot read
+        return
+    if not any(answers):
+        contexts = join_names([cluster.context for cluster in clusters])
+        message = (
+            f"Network {network.name} is not deployed in {'contexts' if len(clusters) > 1 else 'context'} {contexts}."
+        )
+        raise BevelError(Code.USAGE, message, remedy=advise("Deploy the network first: ", DEPLOY))
+
+
+async def _has_network(network: Network, cluster: Cluster, kubeconfig: str | None) -> bool:
+    async with _connect(cluster.context, cluster.kubeconfig or kubeconfig) as client:
+        history = await recorded_state_store.read_history(client, network.name)
+        if history.inventory or history.founding:
+            return True
+        for organization in network.organizations:
+            namespace = namespace_of(network, organization)
+            if organization.cluster == cluster.name and await client.list("apps/v1", "StatefulSet", namespace):
+                return True
+        return False
+
+
 async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state_store.StoredHistory:
+    async with _connect(context, kubeconfig) as client:
+        return await recorded_state_store.read_history(client, network)
+
+
+@asynccontextmanager
+async def _connect(context: str, kubeconfig: str | None) -> AsyncIterator[ClusterClient]:
     with explain_api_errors(None):
         client = await connect_client(context, kubeconfig)
     try:
         with explain_api_errors(client):
-            return await recorded_state_store.read_history(client, network)
+            yield client
     finally:
         await client.close()
