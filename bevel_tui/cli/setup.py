@@ -18,6 +18,7 @@ from bevel_tui.cli.common.options import can_show_screens, is_served
 from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.invocation import get_invocation, set_invocation
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -166,10 +167,14 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     if last.report and last.view.finished is not None and last.view.finished.exit_code:
         files.append(f"Report  {last.report / 'report.html'}")
     deployed = last.deployment.network if last.deployment else None
+    is_rehearsal = last.deployment is not None and last.deployment.rehearsal
+    if is_rehearsal:  # from here on, advice cannot use the simulated clusters
+        invocation = get_invocation()
+        set_invocation(invocation._replace(options=(*invocation.options, ("--sandbox", ""))))
     summary.write(
         results(), last.view, steps, network=deployed, has_shown_plan=True, open_steps=open_steps, files=files
     )
-    if last.deployment is not None and last.deployment.rehearsal:
+    if is_rehearsal:
         results().line(
             "The simulated clusters are gone. To use real ones, run bevel-tui and select them in the Clusters step."
         )

@@ -49,6 +49,23 @@ _DATA_KINDS = (
 )
 #: commands whose positional arguments are their own, so that only --preset can select the network
 _WITH_ARGUMENTS = ("contract", "handoff", "ledger")
+#: the commands that are of use without a deployed network
+_WITHOUT_DEPLOYMENT = frozenset(
+    {
+        "deploy",
+        "doctor",
+        "export",
+        "help",
+        "images",
+        "import",
+        "paths",
+        "plan",
+        "presets",
+        "report",
+        "sandbox",
+        "schema",
+    }
+)
 #: stands for the user's own preset or network, until `ShellCommand.complete` replaces it
 ANY_PRESET = "FILE"
 
@@ -101,6 +118,16 @@ class ShellCommand:
     def is_repair(self) -> bool:
         """Whether this is a `repair_command`."""
         return self.subcommand == "deploy" and "--repair" in self.arguments
+
+    @property
+    def needs_clusters(self) -> bool:
+        """Whether any step is only of use if the clusters of the running command still exist."""
+        return any(
+            step.program in _CONTEXT_OPTIONS
+            or step.is_repair
+            or (step.subcommand and (step.verb not in _WITHOUT_DEPLOYMENT or "--diff" in step.arguments))
+            for step in self.steps
+        )
 
     @property
     def steps(self) -> list[ShellCommand]:
@@ -206,7 +233,7 @@ class ShellCommand:
 def _keep_options(command: ShellCommand, invocation: Invocation) -> ShellCommand:
     """Add the network and the options of `invocation` to one bevel-tui command."""
     flags = set(KEPT_OPTIONS.get(" ".join(command.arguments[:2])) or KEPT_OPTIONS.get(command.verb, ()))
-    if invocation.has_option("--sandbox") and command.verb not in ("deploy", "plan"):
+    if invocation.is_rehearsal and command.verb not in ("deploy", "plan"):
         return command  # with the preset of a rehearsal, it would act on the real clusters
     flags.difference_update(command.omitted)
     if command.access and command.access.shared_kubeconfig:
@@ -246,7 +273,7 @@ def _needs_preset(command: ShellCommand, invocation: Invocation) -> bool:
     """Return whether a command has no network yet, or has a name that bevel-tui would not find."""
     if command.preset_option or "--preset" in command.arguments:
         return False
-    if command.network in ("", ANY_PRESET) or invocation.has_option("--sandbox"):
+    if command.network in ("", ANY_PRESET) or invocation.is_rehearsal:
         return True
     if command.verb == "deploy" and invocation.subcommand not in ("deploy", "plan") and invocation.has_option("--as"):
         return False  # with a file, --as would also give up the operator's other organizations

@@ -195,7 +195,8 @@ REMEDY: dict[Code, str] = {code: str(advice) for code, advice in ADVICE.items()}
 
 def _choose_advice(code: Code) -> str | Remedy:
     if code is Code.INTERRUPTED and get_invocation().subcommand in RETRY_OPTIONS:
-        return advise("To continue, run: ", retry_command())
+        purpose = "start again" if get_invocation().is_rehearsal else "continue"
+        return advise(f"To {purpose}, run: ", retry_command())
     return ADVICE[code]
 
 

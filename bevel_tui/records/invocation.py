@@ -76,6 +76,11 @@ class Invocation(NamedTuple):
     #: the contexts that the file selects, if the name alone could also find a network in another context
     file_contexts: tuple[str, ...] = ()
 
+    @property
+    def is_rehearsal(self) -> bool:
+        """Whether the clusters are simulated and end with this command, so that no other command can reach them."""
+        return self.has_option("--sandbox")
+
     def has_option(self, *flags: str) -> bool:
         """Return whether any of these options was given."""
         return any(flag in flags for flag, _ in self.options)

@@ -18,6 +18,7 @@ from bevel_tui.records.invocation import Invocation, get_invocation
 #: Text such as the knowledge base's can name these commands in backticks, because they need only a network. `deploy` and
 #: `close` are left out, because with the user's file they would also apply edits that were never deployed.
 _NAMED_COMMAND = r"(?<=`)bevel-tui (certificates|check|connect|diagnose|dns|doctor|plan|renew|status)(?=`)"
+_SENTENCE_END = re.compile(r"(?<=\.)(?= )|(?=\n)")
 
 
 class Basis(IntEnum):
@@ -60,10 +61,17 @@ class Remedy:
         return replace(self, words=parts, command=self.command and self.command.bind(access))
 
     def complete(self, invocation: Invocation) -> Remedy:
-        """Return the remedy with the options of `invocation` in all of its commands, including those in backticks."""
+        """Return the remedy with the options of `invocation` in all of its commands, including those in backticks.
+
+        After a rehearsal, commands that need its clusters are left out. They would fail, or act on real clusters.
+        """
         pieces = _split_named_commands(self.parts)
+        command = self.command
+        if invocation.is_rehearsal:
+            pieces = _drop_cluster_sentences(pieces)
+            command = None if command and command.needs_clusters else command
         parts = tuple(part if isinstance(part, str) else part.complete(invocation) for part in pieces)
-        return replace(self, words=parts, command=self.command and self.command.complete(invocation))
+        return replace(self, words=parts, command=command and command.complete(invocation))
 
     def spell(self) -> str:
         """Return the text for the user to read, with the options of the running command."""
@@ -118,6 +126,21 @@ def _split_named_commands(parts: Sequence[str | ShellCommand]) -> Iterator[str |
                 yield next_command(piece) if index % 2 else piece
         else:
             yield part
+
+
+def _drop_cluster_sentences(parts: Iterable[str | ShellCommand]) -> Iterator[str | ShellCommand]:
+    """Yield the parts, except for the sentences that contain a command that needs the clusters."""
+    sentences: list[list[str | ShellCommand]] = [[]]
+    for part in parts:
+        first, *others = _SENTENCE_END.split(part) if isinstance(part, str) else (part,)
+        sentences[-1].append(first)
+        sentences += ([text] for text in others)
+    is_first = True
+    for start, *rest in sentences:
+        if not any(isinstance(part, ShellCommand) and part.needs_clusters for part in (start, *rest)):
+            yield start.lstrip() if is_first and isinstance(start, str) else start
+            yield from rest
+            is_first = False
 
 
 def advise(*parts: str | ShellCommand) -> Remedy:

@@ -70,7 +70,6 @@ def test_a_suggested_command_keeps_options_but_no_consents(command, expected):
     "line",
     [
         DEPLOYMENT,
-        "deploy a.yaml --sandbox",
         "deploy --preset besu-haproxy",
         "destroy a.yaml --forget-cluster west --purge-data",
         "renew a.yaml --within 400d --ca --dry-run",

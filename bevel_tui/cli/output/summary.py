@@ -17,6 +17,7 @@ from bevel_tui.records.commands import STATUS, retry_command
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.records.open_items import OpenAction
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
 from bevel_tui.views.board.deployment_result import build_result_board
@@ -119,7 +120,7 @@ def _draw_rows(printer: TextStream, board: Board, *, is_wide: bool) -> list[Line
     lines = draw_urgent_rows(board, Canvas(width, unicode=printer.unicode), most_rows)
     nodes = (mark for row in faulty for cell in row.cells.values() for mark in cell.marks if mark.release)
     if any(mark.state == "unknown" for mark in nodes):
-        lines.append(((f"  ? Not tested by this run. To test them: {STATUS.spell()}", "dim"),))
+        lines.append((("  " + advise("? Not tested by this run. To test them: ", STATUS).spell(), "dim"),))
     return lines
 
 

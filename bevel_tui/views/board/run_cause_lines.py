@@ -31,7 +31,7 @@ def explain_timeout(view: RunView, problem: Problem) -> Problem:
     if step is None or problem.code:
         return problem
     has_own_limit = step.budget is not None and step.duration >= step.budget  # which --timeout does not extend
-    remedy = problem.remedy if has_own_limit or step.remedy else f"{problem.remedy} {_LONGER_TIMEOUT}"
+    remedy = problem.remedy if has_own_limit or step.remedy else f"{problem.remedy} {_LONGER_TIMEOUT}".lstrip()
     cause = problem.cause if step.remedy else problem.cause[:1].upper() + problem.cause[1:]
     return replace(problem, cause=cause, remedy=remedy, code=str(Code.TIMEOUT))
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.events import ALL_NAMESPACES, EndpointSummary
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.enumerations import join_names
 
 _MOST_NAMES = 4
@@ -32,7 +33,7 @@ def describe_token(network: str, endpoints: Iterable[EndpointSummary]) -> str:
     """Return how applications get the token, or "" if no address needs one."""
     if not any(endpoint.needs_token for endpoint in endpoints):
         return ""
-    return f"Applications need a token. To get it, run `{bevel_tui_command(network, 'connect').spell()}`."
+    return advise("Applications need a token. To get it, run `", bevel_tui_command(network, "connect"), "`.").spell()
 
 
 def describe_reported_access(endpoints: Iterable[Mapping[str, object]]) -> str:

@@ -35,7 +35,7 @@ _CREATORS = {
 #: seconds within which a sandbox creates the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
-_CONTINUE = advise("To look for the cause, run ", DIAGNOSE, ". The same deployment continues where this one stopped.")
+_CONTINUE = advise("The same deployment continues where this one stopped; to look for the cause, run ", DIAGNOSE, ".")
 _JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
 #: These only say that a container has exited, so any other error of its pod says more.
 _CONTAINER_FAILURES = ("POD-CRASH", "POD-INIT")

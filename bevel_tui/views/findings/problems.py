@@ -56,7 +56,7 @@ def from_error(error: BevelError) -> Problem:
 def spell_advice(record: Finding | CheckResult) -> tuple[str, str]:
     """Return a record's remedy and command, with the options of the running command."""
     invocation = get_invocation()
-    if not invocation.subcommand:
+    if not (invocation.subcommand or invocation.is_rehearsal):
         return record.remedy or "", record.command or ""
     remedy, shell_line = record.advice.complete(invocation).render()
     return remedy, shell_line or ""
