@@ -52,8 +52,11 @@ async def create_signing_keys(
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.create_keys import create_keys
+    from bevel_tui.operations.deploy.inspection.stored_preset import read_newest_preset
 
-    return await create_keys(network, change, options or RunOptions())
+    options = options or RunOptions()
+    known = network if network.consortium else await read_newest_preset(network, options.kubeconfig)
+    return await create_keys(network, change, options, known.consortium.id if known and known.consortium else "")
 
 
 def _read_versions(network: Network, recorded_state: PermanentFacts | None) -> Network:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import hmac
-import uuid
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -59,8 +58,9 @@ def create_key(preset: str | None, rotate: bool, replace: bool, yes: bool, kubec
     change: KeyChange = "rotate" if rotate else "replace" if replace else "create"
     keys = asyncio.run(api.create_signing_keys(network, change, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
     # These lines are pasted into a preset, so they are not wrapped.
-    if network.consortium is None and network.organizations[0].managed:
-        click.echo(f"consortium:\n  id: {uuid.uuid4()}  # random; any one will do, if all copies have the same")
+    if keys[0].consortium_id:
+        note = "already in your preset" if network.consortium else "all copies of the preset need the same"
+        click.echo(f"consortium:\n  id: {keys[0].consortium_id}  # {note}")
     click.echo("organizations:")
     for key in keys:
         click.echo(f"  - name: {key.organization}\n    signing_key: {key.public_key}")

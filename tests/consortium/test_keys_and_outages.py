@@ -1,8 +1,10 @@
 """A consortium changes and restores its keys, works without its exchange, and starts to use one."""
 
+import re
 from pathlib import Path
 
 import pytest
+import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
@@ -11,6 +13,7 @@ from bevel_tui.records.labels import NETWORK, SIGNING_KEY_SECRET
 from bevel_tui.records.steps import ObjectRef
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
 from tests.faults.besu_scenarios import delete_namespaces
+from tests.faults.first_runs import start_clusters
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(1200)
@@ -80,6 +83,34 @@ async def test_a_key_is_only_replaced_after_a_confirmation(tmp_path):
         assert agreed in (await consortium.run("maker", "handoff key --preset PRESET")).output
         replaced = await consortium.run("maker", "handoff key --preset PRESET --replace --yes")
         assert (replaced.code, agreed in replaced.output) == (0, False)
+
+
+@in_virtual_time
+async def test_a_repeated_key_command_prints_the_same_consortium_id(tmp_path):
+    async with start_clusters(tmp_path, "two-clusters") as user:
+
+        async def read_ids(organization):
+            result = await user.run(f"handoff key --as {organization}")
+            assert result.code == 0, str(result)
+            keys[organization] = re.search(r"signing_key: (.*)", result.output)[1]
+            return re.findall(r"id: (\S+)", result.output)
+
+        keys = {}
+        (first,) = await read_ids("alpha")
+        assert (await read_ids("alpha"), await read_ids("beta")) == ([first], [])
+
+        draft = user.preset.read_text()
+        organizations = [one | {"signing_key": keys[one["name"]]} for one in yaml.safe_load(draft)["organizations"]]
+        user.edit_preset(consortium={"id": first}, organizations=organizations)
+        assert await read_ids("beta") == [first]
+
+        chosen = "0b9f3c52-7d41-4e8a-9c16-5a2e7f80d3b4"
+        user.edit_preset(consortium={"id": chosen, "exchange": {"folder": str(tmp_path)}})
+        assert await read_ids("alpha") == [chosen]
+        deployment = await user.deploy("--as alpha --yes")
+        assert deployment.code in (0, 8), deployment.output
+        user.preset.write_text(draft)
+        assert await read_ids("alpha") == [chosen]
 
 
 @pytest.mark.repeated

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import uuid
 from dataclasses import dataclass
 from typing import Literal
 
@@ -24,16 +26,25 @@ KeyChange = Literal["create", "rotate", "replace"]
 
 @dataclass(frozen=True, slots=True)
 class OrganizationKey:
-    """The public key for an organization's entry in the preset. `is_agreed` means that the preset already vouches for it."""
+    """The public key for an organization's entry in the preset. `is_agreed` means that the preset already vouches for it.
+
+    `consortium_id` is the ID for the preset. It is empty if there is none yet, and the key is not the founder's.
+    """
 
     organization: str
     public_key: str
     is_new: bool
     is_agreed: bool
+    consortium_id: str = ""
 
 
-async def create_keys(network: Network, change: KeyChange, options: RunOptions) -> tuple[OrganizationKey, ...]:
-    """Return the key of each managed organization. ``create`` keeps those that exist. Raises BevelError."""
+async def create_keys(
+    network: Network, change: KeyChange, options: RunOptions, known_id: str
+) -> tuple[OrganizationKey, ...]:
+    """Return the key of each managed organization. ``create`` keeps those that exist. Raises BevelError.
+
+    `known_id` is the consortium's ID, or "" if it has none yet.
+    """
     organizations = [organization for organization in network.organizations if organization.managed]
     if len(organizations) == len(network.organizations):
         message = "Only an organization's own operator may create its signing key."
@@ -47,12 +58,22 @@ async def create_keys(network: Network, change: KeyChange, options: RunOptions) 
             access = clusters[organization.cluster]
             namespace = namespaces[organization.cluster, namespace_of(network, organization)]
             with explain_api_errors(access.client):
-                keys.append(await _change_key(network, organization, access, namespace, change))
+                keys.append(await _change_key(network, organization, access, namespace, change, known_id))
     return tuple(keys)
 
 
+def _derive_consortium_id(founder_key: str) -> str:
+    """Return an ID that is as random as the key, and the same whenever the founder asks for it."""
+    return str(uuid.UUID(bytes=hashlib.sha256(founder_key.encode()).digest()[:16], version=4))
+
+
 async def _change_key(
-    network: Network, organization: Organization, access: ConnectedCluster, namespace: NamespaceStep, change: KeyChange
+    network: Network,
+    organization: Organization,
+    access: ConnectedCluster,
+    namespace: NamespaceStep,
+    change: KeyChange,
+    consortium_id: str,
 ) -> OrganizationKey:
     existing = await read_key(access.client, network, organization)
     if change == "rotate":
@@ -67,4 +88,6 @@ async def _change_key(
     else:
         await claim_unused_key(access.client, network, organization)
     is_agreed = organization.signing_key in key.public_keys
-    return OrganizationKey(organization.name, key.public_keys[-1], key is not existing, is_agreed)
+    if not consortium_id and organization.name == network.organizations[0].name:
+        consortium_id = _derive_consortium_id(key.public_keys[0])
+    return OrganizationKey(organization.name, key.public_keys[-1], key is not existing, is_agreed, consortium_id)
