@@ -49,5 +49,5 @@ def finish_finding(
         differences=draft.differences,
     )
     facts = replace(facts, quotation=mask(facts.quotation), problem=mask(problem), details=details)
-    facts = replace(facts, log_meaning=mask(facts.log_meaning))
+    facts = replace(facts, log_meaning=mask(facts.log_meaning), change=mask(facts.change))
     return finding.with_advice(remedy).with_facts(facts)

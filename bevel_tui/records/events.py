@@ -7,13 +7,13 @@ module.
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, Self
 
-from pydantic import BaseModel, ConfigDict, Field, TypeAdapter
+from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, model_validator
 
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.operator_waits import OperatorWait
 
@@ -318,12 +318,38 @@ class LinksTested(Event):
     results: tuple[CheckResult, ...]
 
 
+class ShownFacts(BaseModel):
+    """What a view needs to show a finding, apart from the finding itself. Empty fields do not apply.
+
+    `problem` and `details` are the cause in short: its main sentence, and those that follow. `change` is the manual
+    change behind it, and `symptom` is what that change has broken.
+    """
+
+    model_config = _CONFIG
+
+    problem: str = ""
+    details: tuple[str, ...] = ()
+    change: str = ""
+    symptom: str = ""
+
+
 class FindingRaised(Event):
     """A problem with a step that is waiting or has failed."""
 
     type: Literal["finding-raised"] = "finding-raised"
     step: str | None = None
     finding: Finding
+    facts: ShownFacts = Field(default_factory=ShownFacts)
+
+    @model_validator(mode="after")
+    def _share_facts(self) -> Self:
+        """Copy a live finding's facts to the event, and a stored event's back, so that both runs look the same."""
+        if "facts" in self.model_fields_set:
+            self.__dict__["finding"] = self.finding.with_facts(Facts(**dict(self.facts)))
+        else:
+            shown = {name: getattr(self.finding.facts, name) for name in ShownFacts.model_fields}
+            self.__dict__["facts"] = ShownFacts(**shown)
+        return self
 
 
 class LogLine(Event):

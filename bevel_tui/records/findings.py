@@ -173,7 +173,7 @@ class Finding(AdvisedRecord):
 
     @property
     def facts(self) -> Facts:
-        """The structured data behind the finding's text. Empty if the finding was read from a file."""
+        """The structured data behind the finding's text. Of a stored finding, only an event keeps some."""
         return self._facts
 
     def _render_fields(self, remedy: Remedy) -> dict[str, object]:

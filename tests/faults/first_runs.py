@@ -218,8 +218,6 @@ def assert_failure_is_reported(run: RecordedRun, exit_code: int) -> None:
         parts = [part for line in split_sequence(command) for part in line.split(" && ")]
         arguments = [part.partition(" ")[2] for part in parts]  # a command adds its --kubeconfig
         sentences = cause.split(". ") if name == "command" else [cause]  # a live run draws the path between them
-        if name == "command" and shown.code and _keep_letters(sentences[0]) not in _keep_letters(text):
-            sentences = [f"[{shown.code}]"]  # it also has a short form of some causes, which the journal lacks
         for expected in (*sentences, hops, *arguments):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
 

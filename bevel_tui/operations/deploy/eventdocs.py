@@ -61,6 +61,7 @@ def document() -> str:
         OperatorWait,
         CheckResult,
         Finding,
+        events.ShownFacts,
     ):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
     parts.append(f"## NodeDifference\n\n{inspect.getdoc(NodeDifference)}\n")
@@ -94,6 +95,8 @@ def _format_default(value: object) -> str:
         return "null"
     if isinstance(value, bool):
         return str(value).lower()
+    if isinstance(value, BaseModel):
+        return "{}"
     if isinstance(value, tuple):
         return "[]" if not value else str(list(value))
     return f'"{value}"' if isinstance(value, str) else str(value)
