@@ -118,7 +118,8 @@ def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Findin
     severities.
     """
     alone = Snapshot(cluster.now, (cluster,))
-    findings = tuple(hold_back_stops(alone, (*collect_findings(cluster, pending), *report_wrong_clocks(alone))))
+    of_objects = (_link_to_job(cluster, finding) for finding in collect_findings(cluster, pending))
+    findings = tuple(hold_back_stops(alone, (*of_objects, *report_wrong_clocks(alone))))
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
         return findings
     unordered = {finding.id: finding for finding in findings}
@@ -139,13 +140,20 @@ def _diagnose_cluster(
     current = drop_lines(cluster, past_lines) if past_lines else cluster
     explained = []
     for finding in findings:
-        draft = finding
+        draft = _link_to_job(cluster, finding)
         # An old line may still explain why a container has exited.
         source = current if finding.facts.is_from_ready_pod else cluster
         for find_clue in (derive_remedy, find_server_error, *list_circumstance_finders(finding)):
             draft = draft.add(find_clue(source, draft))
         explained.append(draft)
     return explained
+
+
+def _link_to_job(cluster: ClusterSnapshot, finding: FindingDraft) -> FindingDraft:
+    pod = cluster.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
+    if pod is None or pod.owner.kind != "Job":
+        return finding
+    return replace(finding, facts=replace(finding.facts, job=pod.owner.name))
 
 
 def _add_shared_causes(snapshot: Snapshot, findings: tuple[FindingDraft, ...]) -> tuple[FindingDraft, ...]:

@@ -322,7 +322,7 @@ class ShownFacts(BaseModel):
     """What a view needs to show a finding, apart from the finding itself. Empty fields do not apply.
 
     `problem` and `details` are the cause in short: its main sentence, and those that follow. `change` is the manual
-    change behind it, and `symptom` is what that change has broken.
+    change behind it, and `symptom` is what that change has broken. `job` is the Job that owns the finding's pod.
     """
 
     model_config = _CONFIG
@@ -331,6 +331,7 @@ class ShownFacts(BaseModel):
     details: tuple[str, ...] = ()
     change: str = ""
     symptom: str = ""
+    job: str = ""
 
 
 class FindingRaised(Event):

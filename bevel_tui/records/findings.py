@@ -30,6 +30,8 @@ class Facts:
     details: tuple[str, ...] = ()
     #: what a known log line means, without the container that wrote it
     log_meaning: str = ""
+    #: the Job that owns the pod that the finding is about
+    job: str = ""
     #: the step whose Job wrote that line, as ``organization/release``; set by `adapt_findings`
     job_step: str = ""
     #: whether the finding is about the log of a ready pod

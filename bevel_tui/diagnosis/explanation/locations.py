@@ -174,13 +174,9 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
 
 
 def _add_job_step(finding: Finding, snapshot: Snapshot) -> Finding:
-    cluster = snapshot.cluster(finding.cluster)
-    if cluster is None or not finding.facts.log_meaning:
+    if not (finding.facts.job and finding.facts.log_meaning):
         return finding
-    pod = cluster.find("Pod", finding.namespace, finding.name)
-    if pod is None or pod.owner.kind != "Job":
-        return finding
-    job = f"Job/{finding.namespace}/{pod.owner.name}"
+    job = f"Job/{finding.namespace}/{finding.facts.job}"
     for _, _, step in list_observed_steps(snapshot):
         if step.cluster == finding.cluster and step.organization and job in step.renders:
             return finding.with_facts(replace(finding.facts, job_step=f"{step.organization}/{step.release}"))

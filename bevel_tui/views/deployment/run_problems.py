@@ -67,37 +67,38 @@ def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem
 
 
 def _select_findings(step: StepView, *, is_brief: bool) -> list[Finding]:
-    """Put a step's broken paths first, with one of its other findings. Each container would repeat the same error.
+    """Put a step's broken paths first, with one of its other findings. Each container would repeat the same error."""
+    findings = list(step.findings)
+    for job in (finding for finding in step.findings if finding.code in _JOB_FAILURES):
+        findings = _explain_failed_job(step, job, findings, is_brief=is_brief)
+    traced = [finding for finding in findings if finding.trace is not None]
+    others = [finding for finding in reversed(findings) if finding.trace is None]
+    if not (traced and others):
+        return findings
+    worst = min(others, key=lambda finding: (not finding.terminal, finding.severity != "error"))
+    return [*traced, worst.with_advice("Repair the path first. If the step still fails: " + worst.advice)]
 
-    With `is_brief`, a Job that has failed on a broken path is only evidence for it.
+
+def _explain_failed_job(step: StepView, job: Finding, findings: Sequence[Finding], *, is_brief: bool) -> list[Finding]:
+    """Merge a failed Job with what explains it: a broken path of its step, or else its pods' best finding.
+
+    The Job and its pods' other findings only repeat that. With `is_brief`, the Job's cause becomes evidence instead.
     """
-    traced = [finding for finding in step.findings if finding.trace is not None]
-    if not traced:
-        return _merge_failed_jobs(step.findings, is_brief=is_brief)
-    others = [finding for finding in reversed(step.findings) if finding.trace is None]
-    others.sort(key=lambda finding: (not finding.terminal, finding.severity != "error"))
-    if not others:
-        return traced
-    if is_brief and step.kind != "check" and others[0].code in _JOB_FAILURES:
-        first, *rest = traced
-        return [first.model_copy(update={"evidence": (*first.evidence, others[0].cause)}), *rest]
-    return [*traced, others[0].with_advice("Repair the path first. If the step still fails: " + others[0].advice)]
-
-
-def _merge_failed_jobs(findings: Sequence[Finding], *, is_brief: bool) -> list[Finding]:
-    """Put the finding that explains a failed Job in the Job's place. With `is_brief`, omit its repetitions."""
-    merged = list(findings)
-    for job in (finding for finding in findings if finding.code in _JOB_FAILURES):
-        of_pods = [one for one in merged if one.kind == "Pod" and (one.name or "").startswith(f"{job.name}-")]
-        if not of_pods:
-            continue
-        best = min(of_pods, key=lambda one: (one.severity != "error", one.code in _CONTAINER_FAILURES))
-        cause = best if best.severity == "error" else best.model_copy(update={"severity": job.severity})
-        repetitions = [] if is_brief else [job, *(one for one in of_pods if one is not best)]
-        merged = [one for one in merged if one not in of_pods]
-        index = merged.index(job)
-        merged[index : index + 1] = [cause, *repetitions]
-    return merged
+    paths = [one for one in findings if one.trace is not None and step.kind != "check"]
+    owner = (job.cluster, job.namespace, job.name)
+    of_pods = [one for one in findings if (one.cluster, one.namespace, one.facts.job) == owner]
+    ranked = sorted(of_pods, key=lambda one: (one.severity != "error", one.code in _CONTAINER_FAILURES))
+    best = next(iter((*paths, *ranked)), None)
+    if best is None:
+        return list(findings)
+    cause = best if best.severity == "error" else best.model_copy(update={"severity": job.severity})
+    if is_brief:
+        explained = [cause.model_copy(update={"evidence": (*cause.evidence, job.cause)})]
+    else:
+        explained = [cause, job, *(one for one in of_pods if one is not best)]
+    merged = (best, job, *of_pods)
+    index = min(map(findings.index, merged))
+    return [*findings[:index], *explained, *(one for one in findings[index:] if one not in merged)]
 
 
 def list_run_problems(view: RunView, *, is_brief: bool = True) -> list[Problem]:
