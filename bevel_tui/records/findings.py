@@ -30,6 +30,8 @@ class Facts:
     details: tuple[str, ...] = ()
     #: what a known log line means, without the container that wrote it
     log_meaning: str = ""
+    #: the Job that owns the pod that the finding is about
+    job: str = ""
     #: the step whose Job wrote that line, as ``organization/release``; set by `adapt_findings`
     job_step: str = ""
     #: whether the finding is about the log of a ready pod
@@ -173,7 +175,7 @@ class Finding(AdvisedRecord):
 
     @property
     def facts(self) -> Facts:
-        """The structured data behind the finding's text. Empty if the finding was read from a file."""
+        """The structured data behind the finding's text. Of a stored finding, only an event keeps some."""
         return self._facts
 
     def _render_fields(self, remedy: Remedy) -> dict[str, object]:
