@@ -12,6 +12,7 @@ from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
 from bevel_tui.plan.decide.absence.missing_nodes import (
+    ServiceStates,
     describe_pauses,
     describe_stall,
     find_lasting_shortfalls,
@@ -24,6 +25,9 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal.decide.decide_renewal import RenewalProposal
 from bevel_tui.text.enumerations import join_names
+
+_CUT_OFF = "its nodes are cut off from the others"
+_LEADERLESS = "its orderers have no leader"
 
 
 def select_present(network: Network, silent: Collection[str]) -> Network:
@@ -62,6 +66,21 @@ def require_present_users(network: Network, silent: Mapping[str, BevelError], na
                 raise BevelError(error.code, message, details=(error.message,), remedy=error.advice)
 
 
+def list_leaderless_names(states: ServiceStates, restarting_ids: Collection[str]) -> set[str]:
+    """Return the organizations whose running voters are all stalled on a channel, so that nothing confirms a renewal.
+
+    Whether they are cut off or the whole channel has stopped may be unknown, and makes no difference. A channel is left
+    out if the renewal restarts one of its voters that is down, because that may end the stall.
+    """
+    names: set[str] = set()
+    for service, own_states in states.items():
+        voters = {node: own_states.get(node) for node in service.quorum.list_nodes() if service.kind == "consensus"}
+        if not any(state == "down" and node.id in restarting_ids for node, state in voters.items()):
+            working = {node.organization for node, state in voters.items() if state == "working"}
+            names |= {node.organization for node, state in voters.items() if state == "stalled"} - working
+    return names
+
+
 async def approve_restarts(
     proposal: RenewalProposal,
     clusters: Mapping[str, ConnectedCluster],
@@ -80,10 +99,12 @@ async def approve_restarts(
     absent = own_names.difference(managed_organizations(network))
     states = await read_service_states(seen_by(network, own_names), proposal.steps, clusters)
     due = [report for report in proposal.list_reports() if report.state == "due"]
-    cut_off = set() if any(report.ends <= now for report in due) else list_cut_off_names(states) & own_names
-    stalled = cut_off.intersection(report.organization for report in due if report.role in ("orderer", "peer"))
-    reason = "its nodes are cut off from the others"
-    refusals = [describe_stall(network, name, reason, stalled) for name in sorted(stalled)]
+    has_expired = any(report.ends <= now for report in due)
+    cut_off = set() if has_expired else list_cut_off_names(states) & own_names
+    reasons = dict.fromkeys(() if has_expired else list_leaderless_names(states, restarting_ids), _LEADERLESS)
+    reasons |= dict.fromkeys(cut_off, _CUT_OFF)
+    stalled = reasons.keys() & {report.organization for report in due if report.role in ("orderer", "peer")}
+    refusals = [describe_stall(network, name, reasons[name], stalled) for name in sorted(stalled)]
     shortfalls = find_lasting_shortfalls(states, restarting_ids, absent | cut_off)
     loss_gate.enforce(loss_gate.evaluate(refusals or describe_pauses(shortfalls), allowed))
     return frozenset(node.id for node in shortfalls)

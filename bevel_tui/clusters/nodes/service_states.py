@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_states import NodeReader
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.stop_states import select_states
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.ledger.stop_rule import State, is_stoppable
@@ -30,4 +31,14 @@ async def read_service_states(
     hidden: dict[LedgerNode, State] = {
         node: "working" for node in health.verdict.nodes if node.cluster not in clusters and not is_stoppable(node)
     }
-    return {service: select_states(health, service) | hidden for service in services}
+    return {service: _select_own_states(health, service) | hidden for service in services}
+
+
+def _select_own_states(health: Health, service: Service) -> dict[LedgerNode, State]:
+    """Return the states in a service. A voter without a leader is stalled, even if unseen voters may have one."""
+    states = select_states(health, service)
+    for observed in health.nodes if service.kind == "consensus" else ():
+        figures = observed.find_figures(service.channel)
+        if figures is not None and figures.has_leader is False and states.get(observed.node) == "working":
+            states[observed.node] = "stalled"
+    return states

@@ -163,7 +163,8 @@ def _list_halt_needs(proposal: DecidedProposal, facts: PermanentFacts, states: S
 
 def describe_stall(network: Network, name: str, reason: str, left_out: Collection[str]) -> Effect:
     """Return an effect that refuses to wait for an organization, and suggests a run without those in `left_out`."""
-    others = [one.name for one in network.organizations if one.managed and one.name not in left_out]
-    words = {"network": network.name, "others": " ".join(f"--as {other}" for other in others)}
+    flags = " ".join(f"--as {one.name}" for one in network.organizations if one.managed and one.name not in left_out)
+    alternative = f" To continue without {name} for now, add: {flags}" if flags else ""
+    words = {"network": network.name, "alternative": alternative}
     sentence = f"the run would have to wait for {name}, but {reason}"
     return Effect(action="change-part", code=ORGANIZATION_STALLED, organization=name, reason=sentence, words=words)
