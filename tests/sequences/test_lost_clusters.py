@@ -39,10 +39,18 @@ async def expect_settled(operator: Operator) -> None:
 async def replace_north_after_pending_work(operator: Operator) -> None:
     await switch_off_last_cluster(operator, Random(0))
     small = PLATFORMS[operator.platform]
+    north = copy.deepcopy(operator.preset["organizations"][2])
     grown = edit_preset(operator.preset, f"organization.{small.nodes}.{small.grows}", 2) or {}
     grown["organizations"][1][small.nodes][small.grows] = 2
     operator.write_preset(grown, "more nodes in west and north")
-    await assert_succeeds(operator, DEPLOY)
+    if operator.platform == "besu":  # the others' allowlists need the key of each new node
+        refused = await operator.run(DEPLOY)
+        assert refused.code == 3, refused
+        for advice in ("undo the part of your change", "--forget-cluster north"):
+            assert advice in " ".join(refused.output.split()), refused
+        grown["organizations"][2] = north
+        operator.write_preset(grown, "more nodes in west only, which north has yet to admit")
+    assert "pending" in await assert_succeeds(operator, DEPLOY)
 
     point_north_to_spare()
     replaced = copy.deepcopy(grown)

@@ -82,6 +82,13 @@ def test_a_held_edit_that_blocks_the_resumption_is_predicted_and_can_be_undone(
     assert rollback.error is None
 
 
+def test_a_new_edit_that_needs_an_absent_cluster_is_refused_with_the_advice_to_postpone_it():
+    model = deploy(make_network("besu", 2, 2, 1))
+    refused = model.propose_without(make_network("besu", 2, 2, 2), "north")
+    assert refused.error.code == Code.CLUSTER_UNREACHABLE
+    assert refused.error.remedy.endswith("undo the part of your change that needs it until then.")
+
+
 @pytest.mark.parametrize("before", [(1, 1), (1, 1, 1)], ids=["new-cluster", "new-voter"])
 def test_an_orderer_that_was_never_installed_needs_its_cluster_to_join_but_not_to_be_dropped(before):
     previous = make_network("fabric", *before)

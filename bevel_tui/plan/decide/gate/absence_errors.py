@@ -26,14 +26,16 @@ def explain_absence(
     clusters = join_names(dict.fromkeys(f"cluster {one.cluster}" for one in needed))
     message = f"This run cannot be completed without {clusters}. Nothing was changed."
     details = (*dict.fromkeys(need.reason for need in needs), failure.message)
-    return BevelError(failure.code, message, details=details, remedy=failure.advice + _offer_rollback(changes, away))
+    return BevelError(failure.code, message, details=details, remedy=failure.advice + _offer_undo(changes, away))
 
 
-def _offer_rollback(changes: PlannedChanges, away: Iterable[str]) -> Remedy:
-    """Return advice for a run that would continue an unfinished change, which may be all that needs the cluster."""
-    completed = changes.facts.completed if changes.facts else None
-    if completed is None or not changes.edits:
+def _offer_undo(changes: PlannedChanges, away: Iterable[str]) -> Remedy:
+    """Return advice for a run with a new or an unfinished change, which may be all that needs the cluster."""
+    if changes.facts is None or not changes.edits:
         return Remedy()
+    completed = changes.facts.completed
+    if completed is None:
+        return Remedy(" If it will return, undo the part of your change that needs it until then.")
     known = {cluster.name for cluster in completed.clusters}
     options = "".join(f" --forget-cluster {name}" for name in away if name not in known)
     rollback = bevel_tui_command(changes.network.name, f"rollback{options}")
