@@ -452,10 +452,11 @@ class ReleaseStep(Step):
     #: Releases whose results this release's Job waits for. A run starts the Job without them, but tools that install in
     #: waves must order it after them, or else its wave would never end.
     finishes_after: tuple[str, ...] = ()
-    #: Paths in `values` (see `value_paths`) and names in `patches` whose change is no reason to upgrade the release, such
-    #: as a limit that follows the size of the network
+    #: Paths in `values` (see `value_paths`) and names in `patches` and `files` whose change is no reason to upgrade the
+    #: release, such as a limit that follows the size of the network
     incidental_values: tuple[str, ...] = ()
     incidental_patches: tuple[str, ...] = ()
+    incidental_files: tuple[str, ...] = ()
     #: the reasons for the incidental changes; all other corrections are rows of a ``corrections.toml``
     corrections: tuple[Correction, ...] = ()
     #: the preset's environment variables for this release only; `plan.preset_env` adds them to `values`, together

@@ -70,8 +70,8 @@ def test_any_input_of_a_release_is_an_edit(change):
 
 
 def test_incidental_changes_are_no_edit():
-    step = replace(STEP, incidental_values=("limit.peers",), incidental_patches=("limit",))
-    grown = replace(step, values={**STEP.values, "limit": {"peers": 100}}, patches=("limit",))
+    step = replace(STEP, incidental_values=("limit.peers",), incidental_patches=("limit",), incidental_files=("a",))
+    grown = replace(step, values={**STEP.values, "limit": {"peers": 100}}, patches=("limit",), files=("a",))
     assert digest_plan(grown) == digest_plan(step)
 
 

@@ -70,7 +70,10 @@ def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Ste
 def _add_files(genesis: Step, files: Sequence[str]) -> Step:
     if not isinstance(genesis, ReleaseStep):
         return genesis
-    return replace(genesis, files=tuple(files), patches=(*genesis.patches, ALL_VALIDATORS))
+    # Later plans lack the files, which must not look like an edit of the genesis.
+    return replace(
+        genesis, files=tuple(files), incidental_files=tuple(files), patches=(*genesis.patches, ALL_VALIDATORS)
+    )
 
 
 def _plan_handoff(node_keys: KeysStep, what: str, target: Organization) -> HandoffStep:

@@ -13,12 +13,15 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.steps.release_digests import digest_plan
 from bevel_tui.platforms.besu.expected_objects import manifests
 from bevel_tui.platforms.besu.planner import steps
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue
+from tests.laws.cluster_model import ClusterModel
 from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import CLUSTERS, REGISTRY, VAULT, besu, fabric
 
@@ -35,6 +38,16 @@ def plan_handoffs(network: Network) -> list[HandoffStep]:
 
 def make_organizations(members: int, cluster: str = "east", **more: Any) -> list[dict[str, Any]]:
     return [{"name": "supplychain", "cluster": cluster, "besu": {"validators": 1, "members": members}, **more}]
+
+
+def test_the_run_after_the_founding_sees_no_edit_of_a_genesis_with_the_validators_of_others() -> None:
+    organizations = [{"name": name, "cluster": name, "besu": {"validators": 2}} for name in ("east", "west")]
+    network = resolve_defaults(besu(organizations=organizations))
+    model = ClusterModel()
+    proposals = model.deploy(network), model.propose(network)
+    founding, later = (proposal.plan.step("east/east-bes/genesis") for proposal in proposals)
+    assert founding.files and not later.files
+    assert digest_plan(founding) == digest_plan(later)
 
 
 def test_route_timeout_patch_changes_only_the_mappings_of_a_running_node() -> None:

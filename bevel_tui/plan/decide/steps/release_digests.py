@@ -44,7 +44,7 @@ def digest_plan(step: ReleaseStep) -> str:
         "chart": (step.chart, step.chart_version),
         "values": omit_paths(step.values, list_incidental_paths(step)),
         "patches": patches,
-        "files": step.files,
+        "files": [name for name in step.files if name not in step.incidental_files],
     }
     return _digest_document(document)[:_PLAN_LENGTH]
 
