@@ -7,6 +7,7 @@ its own. What is spoiled is spoiled for our user only: the simulator that plays 
 from __future__ import annotations
 
 import asyncio
+import base64
 import os
 from collections.abc import Awaitable
 from pathlib import Path
@@ -21,6 +22,7 @@ from bevel_tui.operations.deploy.run import event_log as emitter
 from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledgers.ethereum.programs import new_key
 from tests.faults.besu_scenarios import change_network
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome, true_every
@@ -251,6 +253,33 @@ async def test_next_run_repairs_a_hook_that_met_an_outage(testbed: FaultTestbed,
     server.faults.remove(refuse_scripts)
     code, reasons = read_outcome(await testbed.deploy())
     assert code == 0, reasons
+
+
+@one_node
+async def test_a_hook_that_loses_the_race_for_its_keys_registers_the_stored_key(testbed: FaultTestbed) -> None:
+    """After an outage, Helm starts the hook again while its first pod still runs, and both find no keys."""
+    server = testbed.servers["east"]
+    testbed.network = change_network(testbed.network, (1, 1))
+    key = new_key()
+    name = "besu-node-member-alpha-1-keys"
+
+    def store_other_keys_first(request: Any) -> Any:
+        is_ours = request.headers.get("Authorization") == f"Bearer {server.admin.token}"
+        if is_ours or request.method != "GET" or not request.path.endswith(f"/secrets/{name}"):
+            return None
+        server.faults.remove(store_other_keys_first)
+        model = server.store.get("secrets", "alpha-bes", "besu-node-validator-1-keys")
+        texts = {"nodekey": key.private, "nodekey.pub": key.public, "enode": key.public}
+        data = model["data"] | {field: base64.b64encode(text.encode()).decode() for field, text in texts.items()}
+        metadata = {**model["metadata"], "name": name, "uid": "of-the-first-pod"}
+        server.store.put("secrets", {**model, "metadata": metadata, "data": data})
+        return make_error_response(404, "NotFound", f'secrets "{name}" not found')
+
+    server.faults.append(store_other_keys_first)
+    code, reasons = read_outcome(await testbed.deploy())
+    assert code == 0, reasons
+    (member,) = (node for node in testbed.ledger.nodes() if node.key == key)
+    assert testbed.ledger.peers(member)
 
 
 @two_clusters

@@ -36,8 +36,10 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
     DROP_WS_MAPPING,
     GAS_TARGET,
+    KEYS_ONCE,
     NO_BALANCE_CHECK,
     PEERS_VARIABLE,
+    READ_KEY_FUNCTION,
     RELAXED_LIVENESS,
     SEQUENCED_POOL,
     SETTINGS_CHECKSUM,
@@ -190,6 +192,7 @@ def _key_script(chart: Chart, name: str) -> list[str]:
         f"safeWriteSecret {name} $FOLDER_PATH/member0",
         f"jq --arg NEEDLE \"{chart.release}\" 'map(select(test($NEEDLE) | not))'",
         f'NEEDLE="enode://$pubkey@"{enode_address(chart)}"?discport=0"',
+        *([READ_KEY_FUNCTION] if KEYS_ONCE in chart.step.patches else []),
         "update_peers_configmap /tmp/enode",
         *([ADD_PEER_FUNCTION] if CONCURRENT_PEER_UPDATES in chart.step.patches else []),
     ]

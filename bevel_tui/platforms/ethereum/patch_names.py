@@ -6,6 +6,8 @@ VOTE_ADDRESS = "vote-address"
 STOP_SIGNAL = "ethereum-stop-signal"
 CERTIFICATE_NAMES = "tessera-certificate-names"
 KEYS_ONCE = "besu-keys-once"
+#: the shell function with which that patch's hook reads the node's public key from its Secret
+READ_KEY_FUNCTION = "read_stored_key"
 SETTINGS_CHECKSUM = "besu-settings-checksum"
 PEER_RETRY = "besu-peer-retry"
 RELAXED_LIVENESS = "besu-patient-liveness"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -236,24 +237,46 @@ KEY_HOOK = """\
 """
 
 
+def render_key_hook(hook: str) -> str:
+    path = "templates/node-hooks-pre-install.yaml"
+    script = patches.apply_patches({"Chart.yaml": ABOUT, path: hook.encode()}, ["besu-keys-once"])[path].decode()
+    without_vault = re.sub(r"\n +\{\{- if eq .*?\{\{- else \}\}|\n +\{\{- end \}\}", "", script, flags=re.DOTALL)
+    without_vault = without_vault.replace('{{ template "besu-node.fullname" . }}', "besu-node-a")
+    return without_vault.replace("{{ .Release.Namespace }}", "test")
+
+
 @pytest.mark.parametrize(
     ("existing", "created"),
     [("besu-node-a-keys besu-node-a-address", False), ("besu-node-a-keys", True), ("besu-node-a-address", True)],
 )
 def test_a_node_with_keys_gets_no_others(existing: str, created: bool, tmp_path: Path) -> None:
-    path = "templates/node-hooks-pre-install.yaml"
-    script = patches.apply_patches({"Chart.yaml": ABOUT, path: KEY_HOOK.encode()}, ["besu-keys-once"])[path].decode()
-    without_vault = re.sub(r"\n +\{\{- if eq .*?\{\{- else \}\}|\n +\{\{- end \}\}", "", script, flags=re.DOTALL)
-    without_vault = without_vault.replace('{{ template "besu-node.fullname" . }}', "besu-node-a")
     (tmp_path / "member0").mkdir()
     (tmp_path / "member0/nodekey.pub").write_text("ab")
     programs = f"""\
 kubectl() {{ case " {existing} " in *" $3 "*) ;; *) return 1 ;; esac }}
 quorum-genesis-tool() {{ touch {tmp_path}/created; echo {tmp_path}; }}
 """
-    script = programs + without_vault.replace("{{ .Release.Namespace }}", "test").replace("/tmp/enode", "/dev/null")
+    script = programs + render_key_hook(KEY_HOOK).replace("/tmp/enode", "/dev/null")
     subprocess.run(["bash", "-uc", script], check=True, stdout=subprocess.DEVNULL)
     assert (tmp_path / "created").exists() is created
+
+
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
+@pytest.mark.parametrize(("secret", "outcome"), [('{"data": {"enode": "Y2Q="}}', (0, "cd")), ("", (1, "be read."))])
+def test_a_node_registers_its_stored_key_or_none(secret: str, outcome: tuple[int, str], tmp_path: Path) -> None:
+    (tmp_path / "member0").mkdir()
+    (tmp_path / "member0/nodekey.pub").write_text("ab")
+    programs = f"""\
+kubectl() {{ [[ $* == *"-o json" ]] && echo '{secret}'; }}
+quorum-genesis-tool() {{ echo {tmp_path}; }}
+update_peers_configmap() {{ cat "$1"; }}
+sleep() {{ :; }}
+"""
+    hook = render_key_hook(f"{KEY_HOOK}  update_peers_configmap /tmp/enode\n")
+    script = programs + hook.replace("/tmp/enode", str(tmp_path / "enode"))
+    result = subprocess.run(["bash", "-uc", script], check=False, capture_output=True, text=True)
+    code, ending = outcome
+    assert (result.returncode, result.stdout.strip().endswith(ending)) == (code, True), result
 
 
 def test_besu_retries_its_peers_every_five_seconds():

@@ -26,6 +26,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     PEER_NAMES,
     PEER_RETRY,
     PEERS_VARIABLE,
+    READ_KEY_FUNCTION,
     RELAXED_LIVENESS,
     SAVED_POOL,
     SEQUENCED_POOL,
@@ -49,6 +50,20 @@ SECRETS_AVAILABLE=$(kubectl get secret $name-keys --namespace {{ .Release.Namesp
 if [ "$SECRETS_AVAILABLE" = yes ] && kubectl get configmap $name-address --namespace {{ .Release.Namespace }}; then
   echo "The keys of $name exist."
 else
+"""
+_REGISTRATION = r"^( *)update_peers_configmap /tmp/enode$"
+_READ_STORED_KEY = f"""\
+function {READ_KEY_FUNCTION} {{
+  for attempt in $(seq 10); do
+    kubectl get secret $name-keys --namespace {{{{ .Release.Namespace }}}} -o json | jq -j '.data.enode // ""' |
+      base64 --decode > /tmp/enode
+    [ -s /tmp/enode ] && return 0
+    sleep 2
+  done
+  echo "Secret $name-keys cannot be read."
+  exit 1
+}}
+{READ_KEY_FUNCTION}
 """
 _NODE = "templates/node-statefulset.yaml"
 #: the line that starts Besu
@@ -83,12 +98,18 @@ def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
     return {**tree, path: re.sub(pattern, new, tree[path].decode(), flags=re.MULTILINE).encode()}
 
 
-@define_patch(KEYS_ONCE, "besu-node")
+@define_patch(
+    KEYS_ONCE,
+    "besu-node",
+    revision=2,
+    reason="A node that is installed during an outage of the API server can be listed with a wrong key, and gets no peers.",
+)
 def keys_once(tree: Tree) -> Tree:
-    """Make a Besu node's hook generate keys only if the node has none.
+    """Make a Besu node's hook generate keys only if the node has none, and register the key that its Secret holds.
 
     The genesis Job generates the validators' keys. The upstream hook still spends many seconds generating another set,
-    which it then discards. [besu-node/templates/node-hooks-pre-install.yaml]
+    which it then discards. It registers that set's key if it fails to create the Secret, as when an earlier pod of the
+    hook has just done so. [besu-node/templates/node-hooks-pre-install.yaml]
     """
     path = "templates/node-hooks-pre-install.yaml"
     text = tree.get(path, b"").decode()
@@ -97,7 +118,8 @@ def keys_once(tree: Tree) -> Tree:
         return tree
     (match,) = matches
     block = indent(_KEYS_EXIST, match[1]) + indent(match[0], "  ") + f"{match[1]}fi\n"
-    return {**tree, path: f"{text[: match.start()]}{block}{text[match.end() :]}".encode()}
+    tree = {**tree, path: f"{text[: match.start()]}{block}{text[match.end() :]}".encode()}
+    return _replace_if_found(tree, path, _REGISTRATION, indent(_READ_STORED_KEY, r"\g<1>") + r"\g<0>")
 
 
 @define_patch(PEER_RETRY, "besu-node")

@@ -17,6 +17,7 @@ from bevel_tui.platforms.besu.chain_rules import CONFIRMED_KEY
 from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
 from bevel_tui.platforms.ethereum.expected.expected_objects import ADD_PEER_FUNCTION
 from bevel_tui.platforms.ethereum.explorer import ledger_script
+from bevel_tui.platforms.ethereum.patch_names import READ_KEY_FUNCTION
 from bevel_tui.sandbox.ledgers.besu import membership, release_refusals
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
@@ -134,6 +135,10 @@ async def create_node_keys(context: PodContext) -> None:
         public = key.public
     else:
         public = secret_data.get("enode", b"").decode()
+    if READ_KEY_FUNCTION in context.args:
+        public = (await context.read_value("Secret", f"{name}-keys", "enode")).decode()
+        if not public:
+            raise context.fail(f"Secret {name}-keys cannot be read.")
     entry = f"enode://{public}@{programs.read_enode_address(context)}"
     if ADD_PEER_FUNCTION in context.args:
         await programs.register_static_peer(context, "besu-peers", f"{entry}?discport=0")
