@@ -78,7 +78,7 @@ def test_first_remedy_of_every_refusal_loses_no_data(row: GateRule) -> None:
     ) | dict.fromkeys(
         ["contexts", "others", "outcome", "problem", "field", "fewer", "count", "total", "kubectl"], "{x}"
     )
-    words |= dict.fromkeys(["ledger", "selection", "entry", "leavers", "stop"], "{x}")
+    words |= dict.fromkeys(["ledger", "selection", "entry", "leavers", "stop", "alternative"], "{x}")
     verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words, remedy=advise("{x}")), row)
     first, refusal = verdict.list_remedies()[0], make_error([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.advice.text
