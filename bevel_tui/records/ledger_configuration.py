@@ -18,6 +18,8 @@ _STRICT = ConfigDict(extra="forbid")
 MEMBERS = "Application/members"
 #: the `LedgerSetting.field` that lists the ``host:port`` of each orderer that votes in a channel
 CONSENTERS = "Orderer/ConsensusType/consenters"
+#: With this many, each keeps delivering blocks after it has lost its leader [fabric: consensus/etcdraft/chain.go].
+UNTELLING_CONSENTERS = 2
 #: the `LedgerSetting.field` that lists this operator's organizations that run a contract, but have not approved it
 MISSING_APPROVALS = "missing-approvals"
 

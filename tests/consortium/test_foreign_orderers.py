@@ -2,12 +2,18 @@
 
 import asyncio
 import json
+from dataclasses import replace
 
 import pytest
 
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.faults.cluster_faults import intercept_requests
 from bevel_tui.sandbox.faults.partition import set_firewall
 from tests.consortium.operators import describe_fabric, start_consortium
+from tests.diagnosis.ledger_snapshots import HEALTHY, NOW, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(600)
@@ -35,6 +41,21 @@ async def run_orderers(consortium, count):
     await asyncio.sleep(90)
 
 
+def forbid_exec(request):
+    if request.path.endswith("/exec"):
+        raise ApiRefusal(403, "pods/exec is forbidden", reason="Forbidden")
+
+
+def test_one_reading_without_a_leader_does_not_cut_an_orderer_off():
+    network = describe_network(*TWO_CLUSTER_FABRIC)
+    snapshot = take_snapshot(network, HEALTHY, hidden=("east",))
+    blank = LedgerMetrics("east", "maker", "", height=9, channel="allchannel", asked=NOW)
+    signed = (replace(blank, node=f"orderer{number}", has_leader=number < 3) for number in (1, 2, 3))
+    verdict = evaluate_health(replace(snapshot, ledgers=(*snapshot.ledgers, *signed)), network).verdict
+    answers = {node.release: verdict.find(node).answer for node in verdict.nodes if node.role == "orderer"}
+    assert answers == {"orderer1": "yes", "orderer2": "yes", "orderer3": "unknown"}
+
+
 @in_virtual_time
 async def test_status_follows_the_quorum_of_another_operators_orderers(tmp_path):
     async with start_consortium(tmp_path, describe_peer_only(3)) as consortium:
@@ -56,6 +77,13 @@ async def test_status_tests_the_link_to_a_cluster_that_only_has_orderers(tmp_pat
         await consortium.take_turns()
         await run_orderers(consortium, 1)
         assert await read_status(consortium) == (0, "running")
+
+        allow_exec = intercept_requests(consortium.sandbox.clusters["own-west"], forbid_exec)
+        assert await read_status(consortium) == (9, "unknown")
+        checked = await consortium.run("carrier", "check PRESET -o json")
+        results = json.loads(checked.output[checked.output.index("{\n") :])["results"]
+        assert [one["facts"]["answer"] for one in results if one["id"] == "ledger-works"] == ["yes"]
+        await allow_exec()
 
         clients = {name: site.client for name, site in consortium.sandbox.runtime.world.sites.items()}
         await set_firewall(clients, "own-west", is_cut=True)

@@ -23,14 +23,19 @@ from bevel_tui.platforms.common.node_questions import NotAskedError
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.ledger_configuration import CONSENTERS, UNTELLING_CONSENTERS
+from bevel_tui.records.snapshot import ProcessQueryResult
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.system.tasks import gather_all
 
 
 async def poll_foreign_voters(
-    querier: NodeQuerier, states: Sequence[NodeState], read_access: Callable[[], Awaitable[ClientAccess]]
+    querier: NodeQuerier,
+    states: Sequence[NodeState],
+    answers: Sequence[ProcessQueryResult],
+    read_access: Callable[[], Awaitable[ClientAccess]],
 ) -> None:
-    """Add the figures of those voters that respond. `states` are our own nodes, whose figures must have been read.
+    """Add the figures of those voters that respond. `states` are our own nodes, and `answers` their responses.
 
     A voter keeps reporting a leader that has gone, and an election takes a while. They are therefore asked until a
     majority has a leader, or for as long as an election takes.
@@ -45,11 +50,12 @@ async def poll_foreign_voters(
     ledger = ClusterLedger(access.network, access.plan, access.clusters)
     closed = {(one.organization, one.release): one for one in access.plan.endpoints if one.metrics_pod is not None}
     endpoints = {state: closed.get((state.node.organization, state.node.release)) for state in voters}
+    untelling = _list_untelling_channels(answers)
 
     async def ask_voter(state: NodeState, endpoint: Endpoint) -> None:
         blank = querier.make_blank(state, time.time())
         heads = await ledger.read_signed_heads(endpoint) or ()
-        known = (one for one in heads if one.has_leader is not None)
+        known = (one for one in heads if one.has_leader is False or (one.has_leader and one.channel not in untelling))
         querier.store_figures(
             state, [replace(blank, channel=one.channel, height=one.height, has_leader=one.has_leader) for one in known]
         )
@@ -67,6 +73,13 @@ async def poll_foreign_voters(
         await asyncio.sleep(POLL_INTERVAL)
     if endpoints:
         await poll_stalled_nodes(querier, [*states, *endpoints])
+
+
+def _list_untelling_channels(answers: Sequence[ProcessQueryResult]) -> set[str]:
+    """Return the channels whose voters would hide a lost leader. Their number can differ from the preset's."""
+    configurations = (one for answer in answers for one in answer.configurations)
+    settings = ((one.channel, one.find_setting(CONSENTERS)) for one in configurations)
+    return {channel for channel, setting in settings if setting and len(setting.items) == UNTELLING_CONSENTERS}
 
 
 def _list_channels(querier: NodeQuerier) -> list[ChannelHealth]:

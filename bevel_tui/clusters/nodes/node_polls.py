@@ -161,4 +161,5 @@ def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
     behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
     behind = {peer for peer in behind if peer.peers is not None}  # without gossip, a peer has not loaded its channel
     behind.update(*map(list_inactive_followers, channels))
-    return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
+    own = (state for state in states if state.programs)  # other operators' nodes only serve as a comparison
+    return [state for state in own if behind.intersection(state.figures) and state.settled <= time.time()]

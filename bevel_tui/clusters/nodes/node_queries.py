@@ -123,7 +123,8 @@ async def query_nodes(
         await poll_leaderless_voters(querier, states)  # slow voters had not responded when the first poll began
         await poll_voters_behind(querier, states)
         answers, _ = await gather_or_stop(
-            add_voter_dials(querier, snapshot, states, answers), poll_foreign_voters(querier, states, read_access)
+            add_voter_dials(querier, snapshot, states, answers),
+            poll_foreign_voters(querier, states, answers, read_access),
         )
         if not earlier.figures:  # a caller that keeps querying sees the next block anyway
             await poll_next_block(querier, snapshot, states)

@@ -53,6 +53,8 @@ def gather_evidence(
     changing = list_changing_voters(snapshot, network, health.nodes)
     activities = filter(None, map(find_activity, health.nodes))
     failing = () if shape.metrics else list_nodes_failing_checks(snapshot, health)  # the others have broken links
+    probes = _read_probes(snapshot)
+    untested_links = describe_untested_links(health.nodes)
     evidence = Evidence(
         _omit_idle_servers(snapshot, network, _list_services(shape, never_joined)),
         health.nodes,
@@ -81,11 +83,11 @@ def gather_evidence(
         cut_reasons=_describe_cuts(health),
         unreached=unreached,
         unreached_reasons=_describe_unreached(health, unreached),
-        probes=read_dialled_links(health.nodes) | _read_probes(snapshot),
+        probes=read_dialled_links(health.nodes) | probes,
         joins_chain=shape.network.platform.joins_chain,
         pace=shape.pace,
         failed_links=describe_failed_links(health.nodes),
-        untested_links=describe_untested_links(health.nodes),
+        untested_links={link: reason for link, reason in untested_links.items() if not probes.get(link)},
     )
     return replace(evidence, obstacles=(*chain.obstacles, *_list_obstacles(snapshot, network, health, evidence)))
 

@@ -28,14 +28,13 @@ from bevel_tui.reachability.protocols.client_certificate import create_client_co
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, open_grpc
 from bevel_tui.reachability.protocols.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.records.ledger_configuration import UNTELLING_CONSENTERS
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.system.tasks import gather_all
 
 _NOT_FOUND = 404
 _NO_LEADER = 503
-#: With this many orderers, each keeps delivering after it has lost its leader [fabric: consensus/etcdraft/chain.go].
-_UNTELLING_COUNT = 2
 _FAILURES = (NotAskedError, GrpcError, ProbeError, OSError, ssl.SSLError, ValueError)
 
 
@@ -82,7 +81,7 @@ def _read_leader(network: Network, response: bytes | GrpcError) -> bool | None:
         return None
     if read_number(response, 1) == _NO_LEADER:
         return False
-    return True if read_bytes(response, 2) and len(list_orderers(network)) != _UNTELLING_COUNT else None
+    return True if read_bytes(response, 2) and len(list_orderers(network)) != UNTELLING_CONSENTERS else None
 
 
 def _is_member(node: LedgerNode, channel: Channel) -> bool:
