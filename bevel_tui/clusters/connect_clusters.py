@@ -207,12 +207,17 @@ async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:
     await gather_outcomes(access.client.close() for access in clusters)
 
 
-async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> ConnectedCluster:
+def require_context(name: str, context: str) -> None:
+    """Raise BevelError if a cluster that the command needs has no context."""
     if not context:
         remedy = (
             f"If the cluster is yours, add `--context {name}=CONTEXT`. Otherwise, select your organizations with --as."
         )
         raise BevelError(Code.CONTEXT_UNKNOWN, f"Cluster {name} has no `context` in the preset.", remedy=remedy)
+
+
+async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> ConnectedCluster:
+    require_context(name, context)
     try:
         client = await open_cluster(context, kubeconfig)
     except BevelError as error:

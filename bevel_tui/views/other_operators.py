@@ -46,10 +46,15 @@ def describe_age(work: OpenWork, now: float) -> str:
     return f"{format_period(max(0.0, now - work.time))} ago"
 
 
-def describe_continuation(waits: Iterable[OperatorWait]) -> str:
-    """Return the words before the command that continues the deployment."""
+def describe_continuation(waits: Iterable[OperatorWait], *, is_stored: bool = False) -> str:
+    """Return the words before the command that continues the deployment.
+
+    If the waits are those that an earlier run has stored (`is_stored`), only another run can tell whether they are over.
+    """
     if ahead := list_parties_ahead(waits):
         return f"Get the newer preset from {join_names(ahead, 'or')}, then deploy it"
+    if is_stored:
+        return "The others may have done their part since, so deploy again"
     return "When the others have done their part, deploy again"
 
 

@@ -50,12 +50,14 @@ async def test_two_operators_follow_the_manual(tmp_path, monkeypatch):
             turns = [[(await shell.run(line)).code for line in list_lines("bevel-tui deploy")] for _ in range(3)]
             assert (turns[0], turns[2]) == ([8, 8], [0, 0]), "\n".join(map(str, shell.log))
 
-            forgetful = await shell.run("bevel-tui deploy trade.yaml --context east=maker-prod --yes")
-            assert (forgetful.code, "--as" in forgetful.output, "--forget-cluster" in forgetful.output) == (
-                3,
-                True,
-                False,
-            )
+            for command, cluster in (
+                ("deploy trade.yaml --context east=maker-prod --yes", "west"),
+                ("status trade.yaml", "east"),
+                ("diagnose trade.yaml --as carrier", "west"),
+            ):
+                forgetful = await shell.run(f"bevel-tui {command}")
+                assert (forgetful.code, "--forget-cluster" in forgetful.output) == (3, False), str(forgetful)
+                assert f"Cluster {cluster} has no `context` in the preset." in forgetful.output
 
 
 @pytest.mark.parametrize(("exit_code", "expected"), [(0, 0), (8, 0), (5, 5)])

@@ -238,7 +238,7 @@ def _print_open_work(printer: TextStream, snapshot: Snapshot, situation: Situati
         if list_parties_ahead(work.waits) and (invocation.is_name or not invocation.preset):
             command = DEPLOY.without("--preset")
         command = command.bind(CommandAccess("", shared_kubeconfig=kubeconfig))
-        steps.append((describe_continuation(work.waits), command.spell()))
+        steps.append((describe_continuation(work.waits, is_stored=True), command.spell()))
     for purpose, line in steps:
         printer.line(f"  {purpose}:", hang=2)
         printer.write_unwrapped((f"    {line}", "cyan"))

@@ -17,7 +17,7 @@ from functools import cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
-from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.connect_clusters import connect_client, require_context
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
@@ -186,6 +186,10 @@ class Watching:
             merged.context(context)  # fail early on an unknown context
         if not self._named and not merged.contexts:
             raise explain_missing_contexts(self.wanted.kubeconfig)
+        for network in self.wanted.networks:
+            own_names = {organization.cluster for organization in network.organizations if organization.managed}
+            for cluster in (one for one in network.clusters if one.name in own_names):
+                require_context(cluster.name, cluster.context)
         for network in self.wanted.networks:
             self._add_network(network, dump(network))
         for context in self.wanted.contexts:

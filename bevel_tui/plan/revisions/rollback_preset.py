@@ -93,7 +93,7 @@ def choose_default(name: str, revisions: Sequence[Revision]) -> Revision:
             return revision
     raise BevelError(
         Code.USAGE,
-        f"Network {name} has no earlier successful revision to roll back to.",
+        f"Network {name} has no earlier successful revision that differs from the current one.",
         remedy=advise("To list its revisions: ", bevel_tui_command(name, "history")),
     )
 

@@ -65,7 +65,8 @@ def draw_open_work(snapshot: Snapshot, situation: Situation, now: float, canvas:
     sentences = [f"Your last deployment ended {describe_age(work, now)}."]
     if work.waits:
         is_in_verdict = situation.state.name == "awaiting"
-        sentences.append(f"{describe_continuation(work.waits) if is_in_verdict else describe_waits('It', work.waits)}.")
+        continuation = describe_continuation(work.waits, is_stored=True)
+        sentences.append(f"{continuation if is_in_verdict else describe_waits('It', work.waits)}.")
     return [*wrap(canvas, canvas.sign("waiting"), " ".join(sentences), hang=2), *draw_bundle_tasks(tasks, canvas)]
 
 

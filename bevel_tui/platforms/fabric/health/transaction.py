@@ -77,7 +77,7 @@ async def prove(network: Network, pods: PodRunner, failed: FailedNodes = ()) -> 
     call = next((call for call in calls if call.sender.name in ours), None)
     if call is None:
         senders = ", ".join(dict.fromkeys(call.sender.name for call in calls))
-        reason = f"only {senders} can send a transaction, and this machine cannot reach their clusters"
+        reason = f"this test runs as {senders}, whose clusters this machine cannot reach"
         return nothing_sent(network, calls[0].sender.cluster, reason)
     answer = await pods.run(command(network, call, failed))
     problem = answer.problem

@@ -28,7 +28,7 @@ from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
 from bevel_tui.reachability.protocols.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.streams import ProbeError
-from bevel_tui.records.commands import CHECK, DEPLOY, DIAGNOSE, next_command
+from bevel_tui.records.commands import CHECK, DEPLOY, DIAGNOSE, STATUS, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
@@ -45,13 +45,10 @@ NOT_LAUNCHED = "could not launch chaincode"
 #: timeout
 _CALL_SECONDS = 70
 _COMMIT_SECONDS = 180
+_NOT_COMMITTED = "No metadata was found"
 #: the errors that the gateway returns until the peers have learned through gossip who has a new definition
-_NOT_DISCOVERED = (
-    "no combination of peers",
-    "no peers available",
-    "failed to find any endorsing peers",
-    "No metadata was found",
-)
+_NO_ENDORSERS = ("no combination of peers", "no peers available", "failed to find any endorsing peers")
+_NOT_DISCOVERED = (*_NO_ENDORSERS, _NOT_COMMITTED)
 _DISCOVERY_SECONDS = 15
 #: remedies, keyed by a substring of the gateway's error or by a validation code
 _REMEDIES: dict[str, str | Remedy] = {
@@ -61,8 +58,12 @@ _REMEDIES: dict[str, str | Remedy] = {
     "ProposalResponsePayloads do not match": "The peers computed different results. A chaincode must not depend on clocks, random numbers or map order.",
     "ENDORSEMENT_POLICY_FAILURE": "No ledger data was changed. Omit --endorser, or list organizations that satisfy the policy.",
     "READ_CONFLICT": "Another transaction changed the same keys first. Send the transaction again.",
+    # This comes first, because the same error also says that no combination of peers was found.
+    _NOT_COMMITTED: advise(
+        "The chaincode is not committed yet. To see what its deployment waits for, run `", STATUS, "`."
+    ),
     **dict.fromkeys(
-        _NOT_DISCOVERED,
+        _NO_ENDORSERS,
         advise("Each endorsing organization needs a running peer. To see which is down, run `", CHECK, "`."),
     ),
 }
