@@ -85,7 +85,8 @@ def _judge_leaderless_voter(state: NodeState, figures: LedgerMetrics, channel: C
     channels = (channel.name,)
     if figures.asked < state.settled:
         return Participation("unknown", "starting", f"{state.node} has not found the leader yet", channels)
-    is_uncounted = all(voter.voters is None for voter in channel.voters)  # only metrics say whom the leader misses
+    # Only metrics say whom the leader misses, and we cannot see whether another operator's node has just started.
+    is_uncounted = state.state == "unseen" and all(voter.voters is None for voter in channel.voters)
     if is_uncounted or any(channel.list_leaderless_voters(voter) for voter in channel.voters):
         return Participation("unknown", "no-leader", f"{state.node} has no leader", channels)
     return Participation("no", "cut-off", f"{state.node} is cut off from the other orderers", channels)
