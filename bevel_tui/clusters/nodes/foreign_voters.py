@@ -9,7 +9,6 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
-from itertools import chain
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.cluster_ledger import ClusterLedger
@@ -21,7 +20,7 @@ from bevel_tui.diagnosis.health.model import VOTER_ROLES
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.node_questions import NotAskedError
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels
+from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger_configuration import CONSENTERS, UNTELLING_CONSENTERS
 from bevel_tui.records.snapshot import ProcessQueryResult
@@ -41,7 +40,7 @@ async def poll_foreign_voters(
     majority has a leader, or for as long as an election takes.
     """
     voters = [state for state in querier.all_states if state.is_external and state.node.role in VOTER_ROLES]
-    if not voters or querier.metrics.block_period or all(channel.voters for channel in _list_channels(querier)):
+    if not voters or querier.metrics.block_period or all(channel.voters for channel in querier.list_channels()):
         return
     try:
         access = await read_access()
@@ -67,7 +66,7 @@ async def poll_foreign_voters(
         await gather_all(ask_voter(state, endpoint) for state, endpoint in endpoints.items() if endpoint)
         # another request to a silent voter would only time out again
         endpoints = {state: one for state, one in endpoints.items() if querier.figures.get(state.node.id)}
-        leader_counts = [_count_led(channel) for channel in _list_channels(querier) if channel.voters]
+        leader_counts = [_count_led(channel) for channel in querier.list_channels() if channel.voters]
         if is_last or not endpoints or min(leader_counts) >= majority:
             break
         await asyncio.sleep(POLL_INTERVAL)
@@ -80,10 +79,6 @@ def _list_untelling_channels(answers: Sequence[ProcessQueryResult]) -> set[str]:
     configurations = (one for answer in answers for one in answer.configurations)
     settings = ((one.channel, one.find_setting(CONSENTERS)) for one in configurations)
     return {channel for channel, setting in settings if setting and len(setting.items) == UNTELLING_CONSENTERS}
-
-
-def _list_channels(querier: NodeQuerier) -> list[ChannelHealth]:
-    return list(evaluate_channels(chain(*querier.figures.values())).values())
 
 
 def _count_led(channel: ChannelHealth) -> int:

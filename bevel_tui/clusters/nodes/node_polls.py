@@ -124,7 +124,7 @@ async def poll_leaderless_voters(querier: NodeQuerier, states: Sequence[NodeStat
 def _may_be_electing(querier: NodeQuerier) -> bool:
     orderers = [state for state in querier.all_states if state.node.role == "orderer"]
     down_count = sum(state.state == "down" or state.node.id in querier.hung for state in orderers)
-    channels = evaluate_channels(chain(*querier.figures.values())).values()
+    channels = querier.list_channels()
     return any(needs_election_time(channel, down_count) for channel in channels)
 
 
@@ -140,7 +140,7 @@ async def poll_voters_behind(querier: NodeQuerier, states: Sequence[NodeState]) 
 
 
 def _has_voters_behind(querier: NodeQuerier) -> bool:
-    channels = evaluate_channels(chain(*querier.figures.values())).values()
+    channels = querier.list_channels()
     return any(channel.find_voter_behind(peer) for channel in channels for peer in channel.peers)
 
 

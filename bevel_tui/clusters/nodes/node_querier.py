@@ -20,7 +20,7 @@ from bevel_tui.clusters.nodes.query_process import ProcessResponse, query_proces
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.node_questions import NodeReply
-from bevel_tui.reachability.channel_health import LATENESS
+from bevel_tui.reachability.channel_health import LATENESS, ChannelHealth, evaluate_channels
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, ProcessQueryResult, RequestCounts, Snapshot
 
@@ -97,6 +97,10 @@ class NodeQuerier:
     async def await_figures(self) -> list[LedgerMetrics]:
         await self.has_figures.wait()
         return list(chain(*self.figures.values()))
+
+    def list_channels(self) -> list[ChannelHealth]:
+        """Return the health of each channel, according to the figures that have been read so far."""
+        return list(evaluate_channels(chain(*self.figures.values())).values())
 
     def list_states(self, snapshot: Snapshot) -> list[NodeState]:
         return [one for one in list_node_states(snapshot, self.network) if one.pod and one.cluster in self.clients]

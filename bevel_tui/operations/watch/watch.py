@@ -187,7 +187,7 @@ class Watching:
         if not self._named and not merged.contexts:
             raise explain_missing_contexts(self.wanted.kubeconfig)
         for network in self.wanted.networks:
-            own_names = {organization.cluster for organization in network.organizations if organization.managed}
+            own_names = list_own_clusters(network)
             for cluster in (one for one in network.clusters if one.name in own_names):
                 require_context(cluster.name, cluster.context)
         for network in self.wanted.networks:

@@ -56,7 +56,6 @@ _MAX_LINE_LENGTH = 1000
 #: [hyperledger/fabric: core/endorser/msgvalidation.go, discovery/service.go, discovery/endorsement/endorsement.go]
 _INVALID_IDENTITY = "access denied: channel ["
 _NO_DESCRIPTOR = "failed constructing descriptor"
-_NOT_COMMITTED = "No metadata was found"
 _FAILURES = (NotAskedError, GrpcError, ProbeError, OSError)
 
 
@@ -197,7 +196,7 @@ class _ChannelClient:
         return replace(blank, outcome="accepted", layouts=named)
 
     def _add_known_peers(self, trial: ClientTrial, everyone: bytes, endorsers: bytes) -> ClientTrial:
-        if discovery_messages.read_error(endorsers).startswith(_NOT_COMMITTED):
+        if discovery_messages.read_error(endorsers).startswith(discovery_messages.NO_DEFINITION):
             detail = f"chaincode {trial.contract} is not committed in channel {self.channel}"
             return replace(trial, outcome="unasked", reason=NOT_COMMITTED, detail=detail)
         ids = list_custom_msp_ids(self.session.network)

@@ -15,6 +15,8 @@ from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_f
 DISCOVER = "/discovery.Discovery/Discover"
 #: the only error for a missing channel, an invalid identity, and an identity that is not one of the channel's writers
 ACCESS_DENIED = "access denied"
+#: part of the error for a chaincode whose definition is not committed [fabric: discovery/endorsement/endorsement.go]
+NO_DEFINITION = "No metadata was found"
 #: A plan with more layouts would bloat a snapshot, and take a second to read.
 MAX_LAYOUTS = 256
 

@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric import chart_names
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition, read_definitions
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
+from bevel_tui.platforms.fabric.messages.discovery_messages import NO_DEFINITION
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import fabric_roles
@@ -45,10 +46,9 @@ NOT_LAUNCHED = "could not launch chaincode"
 #: timeout
 _CALL_SECONDS = 70
 _COMMIT_SECONDS = 180
-_NOT_COMMITTED = "No metadata was found"
 #: the errors that the gateway returns until the peers have learned through gossip who has a new definition
 _NO_ENDORSERS = ("no combination of peers", "no peers available", "failed to find any endorsing peers")
-_NOT_DISCOVERED = (*_NO_ENDORSERS, _NOT_COMMITTED)
+_NOT_DISCOVERED = (*_NO_ENDORSERS, NO_DEFINITION)
 _DISCOVERY_SECONDS = 15
 #: remedies, keyed by a substring of the gateway's error or by a validation code
 _REMEDIES: dict[str, str | Remedy] = {
@@ -59,7 +59,7 @@ _REMEDIES: dict[str, str | Remedy] = {
     "ENDORSEMENT_POLICY_FAILURE": "No ledger data was changed. Omit --endorser, or list organizations that satisfy the policy.",
     "READ_CONFLICT": "Another transaction changed the same keys first. Send the transaction again.",
     # This comes first, because the same error also says that no combination of peers was found.
-    _NOT_COMMITTED: advise(
+    NO_DEFINITION: advise(
         "The chaincode is not committed yet. To see what its deployment waits for, run `", STATUS, "`."
     ),
     **dict.fromkeys(
