@@ -1,3 +1,3 @@
 """Deploy Hyperledger Bevel networks over several Kubernetes clusters, check them and diagnose problems."""
 
-__version__ = "0.12.0"
+__version__ = "0.13.0"
