@@ -22,6 +22,8 @@ from tests.control_plane.planes import ControlPlane
 from tests.control_plane.simulator_process import SimulatorProcess
 from tests.marks import repeated
 
+pytest.register_assert_rewrite("tests.control_plane.adoption_checks")
+
 _ONE = "test_real_control_planes_are_built"
 
 

@@ -53,6 +53,8 @@ READERS = {
     "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"},
     "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "readers"}],
 }
+#: Their requests ask who the user is and what it may do. They use the verb `create`, but store nothing.
+_REVIEW_GROUPS = {"authentication.k8s.io", "authorization.k8s.io"}
 _READY_SECONDS = 90.0
 _PR_SET_PDEATHSIG = 1
 _prctl = ctypes.CDLL(None).prctl if sys.platform == "linux" else None
@@ -258,11 +260,11 @@ class ControlPlane:
         return [event for event in found if event["user"]["username"] == user]
 
     def mutations(self, user: str = "admin") -> Counter[str]:
-        """Mutating requests of a user so far, as ``verb resource``; access reviews and dry runs do not count."""
+        """Mutating requests of a user so far, as ``verb resource``; reviews and dry runs do not count."""
         found: Counter[str] = Counter()
         for event in self.audited(user):
             about = event.get("objectRef") or {}
-            if event["verb"] in {"get", "list", "watch"} or about.get("apiGroup") == "authorization.k8s.io":
+            if event["verb"] in {"get", "list", "watch"} or about.get("apiGroup") in _REVIEW_GROUPS:
                 continue
             if "dryRun=All" in event["requestURI"]:
                 continue
