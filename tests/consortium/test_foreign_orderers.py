@@ -6,7 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.clusters.nodes.node_polls import poll_stalled_nodes
+from bevel_tui.clusters.nodes.node_querier import NodeQuerier
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -57,6 +61,27 @@ def test_one_reading_without_a_leader_does_not_cut_an_orderer_off():
 
 
 @in_virtual_time
+async def test_a_foreign_orderer_that_lags_is_not_polled_for_metrics():
+    network = describe_network(*TWO_CLUSTER_FABRIC)
+    querier = NodeQuerier.create(network, {}, ())
+    states = list_node_states(take_snapshot(network, HEALTHY, hidden=("east",)), network)
+    leader, follower, lagging = orderers = [state for state in states if state.node.role == "orderer"]
+    for state, figures in (
+        (leader, {"height": 9, "is_leader": True, "voters": 3, "active_voters": 2}),
+        (follower, {"height": 9}),
+        (lagging, {"height": 4}),
+    ):
+        blank = querier.make_blank(state, NOW)
+        querier.store_figures(state, [replace(blank, channel="allchannel", has_leader=True, **figures)])
+    (channel,) = querier.list_channels()
+    assert [one.node for one in list_inactive_followers(channel)] == ["orderer3"]
+
+    before = dict(querier.figures)
+    await poll_stalled_nodes(querier, orderers)
+    assert querier.figures == before
+
+
+@in_virtual_time
 async def test_status_follows_the_quorum_of_another_operators_orderers(tmp_path):
     async with start_consortium(tmp_path, describe_peer_only(3)) as consortium:
         await consortium.take_turns()
@@ -99,3 +124,14 @@ async def test_two_orderers_that_respond_prove_no_leader(tmp_path):
         await consortium.take_turns()
         await run_orderers(consortium, 2)
         assert (await read_status(consortium))[0] == 9
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_two_consenters_prove_no_leader_while_the_preset_has_three(tmp_path):
+    async with start_consortium(tmp_path, describe_peer_only(2)) as consortium:
+        await consortium.take_turns()
+        consortium.edit()["organizations"][0]["fabric"]["orderers"] = 3
+        await consortium.deploy("carrier")
+        await run_orderers(consortium, 2)
+        assert await read_status(consortium) == (9, "awaiting")
