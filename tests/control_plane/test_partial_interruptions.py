@@ -112,7 +112,7 @@ def test_killed_helm_is_reported_and_its_release_repaired(
     assert "Helm" in events[-1]["error"], events[-1]["error"]
     process = site.start(environ)
     events = follow_events(process)
-    assert applied(events) == {step: "repair"}, events[-1]
+    assert applied(events) == {step: "repair", f"east/alpha{site.tag}-bes/admit-nodes": "install"}, events[-1]
     assert process.returncode == 0
     site.sweep(before)
 

@@ -22,6 +22,7 @@ from tests.sandbox.older_volumes import find_nodes, scale
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
 SMALL = str(Path(__file__).parent / "small.yaml")
+WITHOUT_ALLOWLIST = str(Path(__file__).parent / "without_allowlist.yaml")
 
 
 async def restore_east_without_volumes(testbed: FaultTestbed, *, new_address: bool = False) -> int:
@@ -86,6 +87,19 @@ async def test_restored_validators_take_the_ledger_of_the_others(testbed: FaultT
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
+async def test_validators_with_an_allowlist_dial_the_member_themselves(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    ((_, first),) = read_blocks(testbed, "west").values()
+    height = await restore_east_without_volumes(testbed, new_address=True)
+    await isolate_member(testbed)
+    assert read_outcome(await testbed.deploy())[0] == 0
+    now = read_blocks(testbed, "east", "west").values()
+    assert {block for _, block in now} == {first}
+    assert min(number for number, _ in now) >= height
+
+
+@pytest.mark.repeated
+@with_deployed_copy(WITHOUT_ALLOWLIST)
 async def test_validators_wait_until_the_others_reach_them(deployed: DeployedNetwork) -> None:
     testbed = FaultTestbed(deployed.network, deployed.sandbox)
     ((_, first),) = read_blocks(testbed, "west").values()
@@ -108,7 +122,7 @@ async def test_validators_wait_until_the_others_reach_them(deployed: DeployedNet
 
 
 @pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
+@with_deployed_copy(WITHOUT_ALLOWLIST)
 async def test_a_new_ledger_begins_if_the_user_allows_it(deployed: DeployedNetwork) -> None:
     testbed = FaultTestbed(deployed.network, deployed.sandbox)
     ((_, first),) = read_blocks(testbed, "west").values()
