@@ -23,7 +23,7 @@ from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_backlogs, list_needed_nodes, report_progress
 from bevel_tui.platforms.common.naming import read_served_chaincode
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -47,6 +47,8 @@ _MAX_REASONS_SHOWN = 8
 _WATCH_DEPENDENCIES_AFTER = 10.0
 #: After this many seconds without progress, also consider dependencies that the release only needed a milestone from.
 _STUCK_AFTER = 30.0
+#: Seconds that a Job has left after a release that it waits for has failed, which may have delivered enough by then.
+_GRACE_SECONDS = 20.0
 #: The failures of a container that another attempt does not cure.
 _LASTING_POD_CODES = frozenset({"POD-OOM", "POD-START", "POD-CFG"})
 STOPPED_WAIT = Result("cancelled", "stopped after Helm finished, while waiting for objects to become ready")
@@ -112,7 +114,7 @@ class ReleaseWait:
         """Wait until all of the release's objects are ready.
 
         Return None on success, or the step's result if there is a permanent problem, the run is stopped, or it leaves a
-        Job to wait for other operators.
+        Job to wait for other operators or for a release that has failed.
         """
         started = asyncio.get_running_loop().time()
         while True:
@@ -129,6 +131,8 @@ class ReleaseWait:
                 return STOPPED_WAIT
             if postponed := self._await_operators():
                 return postponed
+            if failed_id := self._find_failed_release(started):
+                return skip_for(failed_id)
             found = (self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job")
             jobs = [job for job in found if job]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
@@ -146,6 +150,18 @@ class ReleaseWait:
                 self._reported_reasons = ()
             return None
         return None if wait == self.ctx.progress.waits.get(self.step.id) else self.ctx.await_operators(self.step, wait)
+
+    def _find_failed_release(self, started: float) -> str | None:
+        """Return the ID of a failed step once all of `finishes_after` have ended, and the Job has had time to notice."""
+        progress = self.ctx.progress
+        awaited_ids = [name for name in self.step.finishes_after if name in progress.needs]
+        if any(name not in progress.results for name in awaited_ids):
+            return None
+        ended = max([started, *(progress.results[name].finished or started for name in awaited_ids)])
+        if asyncio.get_running_loop().time() - ended < _GRACE_SECONDS:
+            return None
+        cause_ids = (progress.results[name].blocked_by or name for name in awaited_ids)
+        return next((name for name in cause_ids if name in progress.results and progress.results[name].problem), None)
 
     async def _refresh_watches(self, started: float) -> tuple[int, int]:
         """Check that the watches still work, and return the current `stamp` of both caches. Raises ApiError.
