@@ -6,6 +6,7 @@ release adds an archive with the same names:
 - ``records/NAME-CLUSTER.json``: the ConfigMaps in bevel-tui's namespace, after deploying ``presets/NAME.yaml``
 - ``journals/``, ``snapshots/`` and ``bundles/``: from ``deploy``, ``diagnose --save`` and ``handoff export``
 - ``backups/``: the backups of the organization carrier, and their key. The first release had no backups
+- ``presets/adopted-*`` and ``records/adopted-*``: copied from the previous archive, so an earlier release wrote them
 """
 
 from __future__ import annotations

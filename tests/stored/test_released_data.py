@@ -66,7 +66,7 @@ def test_records_keep_their_facts(release, name):
         else:
             for key, names in (("channels", state.ledger.participants), ("consenters", state.ledger.consenters)):
                 assert {channel: list(each) for channel, each in names.items()} == json.loads(data[f"{key}.json"])
-            assert state.ledger.is_presumed == ("facts.json" not in data)
+            assert state.ledger.is_presumed == data.keys().isdisjoint({"facts.json", "format"})
         assert to_data(of_data(to_data(state), state.applied)) == to_data(state)
 
 
