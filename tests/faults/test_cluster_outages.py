@@ -31,6 +31,10 @@ CUT_OFF = "Ledger accepts transactions, but cluster {} is not responding, and th
 API_SILENT = (
     "Ledger accepts transactions, but cluster {}'s API server is not responding, so its nodes cannot be checked"
 )
+UNCHECKED_ORIGINAL = (
+    "The original cluster {} is not responding or is not in the kubeconfig, so bevel-tui cannot check that its nodes are "
+    "stopped or that the backup has their newest data. Never run two nodes with the same keys."
+)
 
 
 class OutageDrill:
@@ -141,8 +145,7 @@ class OutageDrill:
         warnings = []
         options = RestoreOptions(context="spare", folder=Path(), identities=(), kubeconfig=testbed.kubeconfig)
         await restore_files(backup, options, tell=lambda text: None, warn=warnings.append)
-        has_volume_warning = any("stored only on these volumes" in warning for warning in warnings)
-        assert has_volume_warning == (testbed.network.platform.type == "fabric"), warnings
+        assert warnings == [UNCHECKED_ORIGINAL.format(self.cluster.name)], "other clusters have copies of the ledger"
         moved = use_contexts(testbed.network, [f"{self.cluster.name}=spare"])
         code, reasons = read_outcome(await testbed.deploy(network=moved, allow_destructive=("old-nodes",)))
         assert code == 0, reasons

@@ -78,8 +78,11 @@ class Turns:
             bundle = await api.hand_over(self.seen_by(sender), [receiver], options)
         except BevelError as error:
             assert error.code in (Code.HANDOFF_EMPTY, Code.USAGE), error  # nothing yet, or nothing at all
-        else:
+            return
+        try:
             await api.take_over(self.seen_by(receiver), bundle, options)
+        except BevelError as error:  # a sender cannot know whether the receiver still waits for a step that it reports
+            assert (str(error), bundle.items) == ("The handoff bundle contains nothing that you need.", ()), error
 
     async def deploy_in_turns(self, order, most_runs, bundles=(), **options):
         """Deploy until everyone has finished. Only the (sender, receiver) pairs in `bundles` exchange anything."""
