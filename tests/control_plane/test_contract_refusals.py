@@ -123,9 +123,13 @@ async def test_a_quota_refuses_what_is_too_much(api_recorder: Any) -> None:
     quota = {"metadata": {"name": "q"}, "spec": {"hard": {"count/secrets": "1", "pods": "1", "requests.cpu": "1", "persistentvolumeclaims": "0"}}}  # fmt: skip
     await api_recorder("POST", f"{CORE}/resourcequotas", quota, only="spec")
     await api_recorder.until(f"{CORE}/resourcequotas/q", lambda _, q: q.get("status", {}).get("used"))
+    claim = {"metadata": {"name": "c"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}  # fmt: skip
+    for _ in range(100):  # admission learns of quotas through a watch
+        status, _ = await api_recorder.raw("POST", f"{CORE}/persistentvolumeclaims", claim, dryRun="All")
+        if status == 403:
+            break
     await api_recorder("POST", f"{CORE}/secrets", {"metadata": {"name": "a"}})
     await api_recorder("POST", f"{CORE}/secrets", {"metadata": {"name": "b"}})
-    claim = {"metadata": {"name": "c"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}  # fmt: skip
     await api_recorder("POST", f"{CORE}/persistentvolumeclaims", claim)
     await api_recorder("POST", f"{CORE}/pods", {"metadata": {"name": "p"}, "spec": pod()})
     big = {"name": "c", "image": "a", "resources": {"requests": {"cpu": "2"}}}
