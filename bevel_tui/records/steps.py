@@ -450,7 +450,7 @@ class ReleaseStep(Step):
     #: Peers that are tested before this release is installed, and restarted if they still use a removed orderer.
     tests_peers: tuple[str, ...] = ()
     #: Releases whose results this release's Job waits for. A run starts the Job without them, but tools that install in
-    #: waves must order it after them, or else its wave would never end.
+    #: waves must order it after them, or else its wave would never end. If one of them fails, the run stops waiting.
     finishes_after: tuple[str, ...] = ()
     #: Paths in `values` (see `value_paths`) and names in `patches` and `files` whose change is no reason to upgrade the
     #: release, such as a limit that follows the size of the network

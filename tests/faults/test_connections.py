@@ -106,25 +106,56 @@ async def test_a_line_that_hangs_from_the_start(
     "hanging connections",
     "a cluster that falls silent half-way keeps nobody else; the budget ends the run, and the next start finishes",
 )
-@two
-async def test_a_line_that_hangs_half_way_and_stays_so(testbed: FaultTestbed, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("testbed", "last_step"),
+    [
+        ("besu-two-clusters", "east/supplychain-bes/member-supplychain-1"),  # the allowlist needs west's keys
+        (str(Path(__file__).parent / "without_allowlist.yaml"), "east/check"),
+    ],
+    ids=["closed", "open"],
+    indirect=["testbed"],
+)
+async def test_a_line_that_hangs_half_way_and_stays_so(testbed: FaultTestbed, tmp_path: Path, last_step: str) -> None:
     cancel = Cancellation()
     with tapped(testbed, tmp_path) as taps:
 
         def when(event: Any) -> None:
             if event.type == "step-started" and event.step == "west/dns":
                 taps["west"].hang()
-            if event.type == "step-finished" and event.step == "east/check":
+            if event.type == "step-finished" and event.step == last_step:
                 cancel.expire()  # as the budget of the run does when it is spent
 
         events = await testbed.deploy(when=when, cancel=cancel)
         done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
-        assert {"east/supplychain-bes/member-supplychain-1", "east/check"} <= done
+        assert {"east/supplychain-bes/member-supplychain-1", last_step} <= done
+        untested = [e.step for e in events if e.type == "notice" and e.code == "links-untested"]
+        assert "west/links" in untested
         assert "west/carrier-bes/genesis" not in done
         assert read_outcome(events)[0] == 4
         taps["west"].resume()
         await forget_lease(testbed, "west")
         assert read_outcome(await testbed.deploy())[0] == 0
+
+
+@fault("hanging connections", "a link test that the run's time limit cuts short has timed out, and has not passed")
+@two
+async def test_a_link_test_without_a_result_times_out(testbed: FaultTestbed, tmp_path: Path) -> None:
+    cancel = Cancellation()
+    with tapped(testbed, tmp_path) as taps:
+
+        def when(event: Any) -> None:
+            if event.type == "step-started" and event.step == "west/links":
+                taps["west"].hang()
+                asyncio.get_running_loop().call_later(1.0, cancel.expire)
+            if event.type == "step-finished" and event.step == "west/links":
+                taps["west"].resume()
+
+        events = await testbed.deploy(when=when, cancel=cancel)
+    steps = {e.step: e for e in events if e.type == "step-finished"}
+    assert steps["west/links"].outcome == "timed-out"
+    assert steps["west/links"].reason == "the run reached its time limit while waiting for: the probe pod's results"
+    assert steps["east/supplychain-bes/genesis"].outcome == "skipped"
+    assert read_outcome(events)[0] == 4
 
 
 # ---------------------------------------------------------------- charts

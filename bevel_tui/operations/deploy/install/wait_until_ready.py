@@ -47,7 +47,7 @@ _MAX_REASONS_SHOWN = 8
 _WATCH_DEPENDENCIES_AFTER = 10.0
 #: After this many seconds without progress, also consider dependencies that the release only needed a milestone from.
 _STUCK_AFTER = 30.0
-#: Seconds that a Job has left after a release that it waits for has failed, which may have delivered enough by then.
+#: Seconds that a Job may still run after an awaited release has failed. That release may already have done its part.
 _GRACE_SECONDS = 20.0
 #: The failures of a container that another attempt does not cure.
 _LASTING_POD_CODES = frozenset({"POD-OOM", "POD-START", "POD-CFG"})

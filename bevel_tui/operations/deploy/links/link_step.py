@@ -11,12 +11,13 @@ import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING
 
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import list_awaited_names, record_names
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkRow, LinkTester
 from bevel_tui.operations.deploy.run.gateway_endpoints import list_own_endpoints
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.stall_watch import STALL_SECONDS
+from bevel_tui.operations.deploy.run.stall_watch import CLEARED, STALL_SECONDS
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold, skip_for
 from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.plan.observed.observed_state import apply_to_each
@@ -24,14 +25,12 @@ from bevel_tui.plan.step_queries import add_needed_ids, put_needs_first, select_
 from bevel_tui.reachability.links.link_results import list_link_findings
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.steps import AddressStep, LinkStep, Step
-from bevel_tui.system.tasks import run_tasks
+from bevel_tui.system.tasks import gather_all, run_tasks
 from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
     from bevel_tui.reachability.links.evaluate_link import Link
 
-#: The milestone at which no link that a cluster needs is blocked.
-CLEARED = "cleared"
 #: The first and the longest pause between two tests of a blocked link, in seconds.
 _FIRST_PAUSE = 2.0
 _LONGEST_PAUSE = 15.0
@@ -160,13 +159,37 @@ class _ClusterLinks:
         """Return None once the new nodes may be installed, or else the step's result."""
         control = self._ctx.control
         ignoring = control.ignoring_links if control is not None else asyncio.Event()
-        async with run_tasks(self._test_needed_links(), ignoring.wait()) as tasks:
+        async with run_tasks(self._test_needed_links(), ignoring.wait(), self._wait_for_lost_cluster()) as tasks:
             await asyncio.wait(tasks, timeout=STALL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
             if not any(task.done() for task in tasks) and self._row is None:
                 self._ctx.stalls.report_causes(self._step.id, ())
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-            has_gateways = tasks[0].result() if tasks[0].done() else True
-        return None if has_gateways else self._find_failed_gateway()
+            may_continue = next(task for task in tasks if task.done()).result()
+        return None if may_continue else self._find_failed_gateway()
+
+    async def _wait_for_lost_cluster(self) -> bool:
+        """Return True once a cluster that the test depends on does not respond, unless a link is proven to be blocked.
+
+        The test itself would only give up after each of its requests has timed out.
+        """
+        ctx = self._ctx
+        names = sorted({self._step.cluster, *self._needed_clusters} & ctx.clusters.keys())
+        lost: list[str] = []
+        while self.causes or not lost:
+            await asyncio.sleep(STALL_SECONDS)
+            answers = await gather_all(self._is_responding(name) for name in names)
+            lost = [name for name, is_responding in zip(names, answers, strict=True) if not is_responding]
+        text = f"The links from {self._step.cluster} were not tested: there is no response from {join_names(lost)}."
+        ctx.warn(self._step, text, code=LINKS_UNTESTED)
+        ctx.stalls.end_stall(self._step.id)
+        return True
+
+    async def _is_responding(self, cluster: str) -> bool:
+        try:
+            await self._ctx.clusters[cluster].client.version()
+        except ApiError as error:
+            return error.state != "unreachable"
+        return True
 
     async def _test_needed_links(self) -> bool:
         """Repeat the test until no needed link is blocked or starting. Return False if a needed gateway has failed."""

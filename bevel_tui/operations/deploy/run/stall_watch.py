@@ -30,6 +30,8 @@ from bevel_tui.text.enumerations import join_names
 
 #: Seconds without progress after which a step is stalled.
 STALL_SECONDS = 30.0
+#: The milestone at which a link step stops holding the run.
+CLEARED = "cleared"
 #: The pause between searches doubles up to this many seconds, because each one reads all clusters and starts pods.
 _LONGEST_PAUSE_SECONDS = 120.0
 _TICK_SECONDS = 2.0
@@ -228,7 +230,7 @@ class StallWatch:
         problem = result.problem or Problem("")
         if step is None or result.outcome != "timed-out" or problem.remedy or step.kind == "dns":
             return result
-        if step.kind == "links" and result.parts and not step.causes:  # it was holding nothing, and found nothing
+        if CLEARED in result.parts and not step.causes:  # a link step that was holding nothing, and found nothing
             return replace(result, outcome="ok", problem=None)
         errors = [cause for cause in (*step.causes, *step.errors.values()) if cause.severity == "error"]
         errors = errors or self._blame_links(step)
