@@ -16,12 +16,14 @@ from bevel_tui.charts.chart_files import pack
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.kube import transport
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.links import link_step
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.chain_id import with_chain_id
+from bevel_tui.records.events import STEP_AWAITED
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.faults.catalogue import fault
-from tests.faults.fault_testbed import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome
 from tests.faults.tap import Tap
 from tests.http_server import LoopbackServer
 from tests.platforms.ethereum.networks import with_open_defaults
@@ -115,6 +117,7 @@ async def test_a_line_that_hangs_from_the_start(
     ids=["closed", "open"],
     indirect=["testbed"],
 )
+@pytest.mark.timeout(600)
 async def test_a_line_that_hangs_half_way_and_stays_so(testbed: FaultTestbed, tmp_path: Path, last_step: str) -> None:
     cancel = Cancellation()
     with tapped(testbed, tmp_path) as taps:
@@ -154,8 +157,43 @@ async def test_a_link_test_without_a_result_times_out(testbed: FaultTestbed, tmp
     steps = {e.step: e for e in events if e.type == "step-finished"}
     assert steps["west/links"].outcome == "timed-out"
     assert steps["west/links"].reason == "the run reached its time limit while waiting for: the probe pod's results"
+    assert steps["west/links"].code == STEP_AWAITED  # any other failure would be the cause
+    assert events[-1].error == f"west/links: {steps['west/links'].reason}"
     assert steps["east/supplychain-bes/genesis"].outcome == "skipped"
     assert read_outcome(events)[0] == 4
+
+
+@pytest.mark.repeated
+@fault("hanging connections", "a restart of an API server does not end the link test, so new nodes still wait for it")
+@two
+async def test_a_short_outage_does_not_end_the_link_test(
+    testbed: FaultTestbed, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(link_step, "STALL_SECONDS", 0.2)
+    restart = ["reset"] * 8 + ["unavailable"] * 8  # one question is tried 4 times, and aiohttp repeats a reset one
+    is_over = asyncio.Event()
+
+    async def restart_server(request: Any) -> Any:
+        if request.method == "POST" and request.path.endswith("/carrier-bes/jobs"):
+            await is_over.wait()  # the probe pod
+        elif request.path == "/version" and restart:
+            if restart.pop(0) == "reset":
+                request.transport.abort()
+            return make_error_response(503, "ServiceUnavailable", "starting")
+        elif request.path == "/version":
+            is_over.set()
+        return None
+
+    def when(event: Any) -> None:
+        if event.type == "step-started" and event.step == "west/links":
+            testbed.intercept("west", restart_server)
+        if event.type == "notice" and event.code == "links-untested":
+            is_over.set()
+
+    events = await testbed.deploy(when=when)
+    assert not [e.text for e in events if e.type == "notice" and e.code == "links-untested"]
+    assert not restart
+    assert read_outcome(events)[0] == 0
 
 
 # ---------------------------------------------------------------- charts

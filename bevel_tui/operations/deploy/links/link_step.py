@@ -168,27 +168,31 @@ class _ClusterLinks:
         return None if may_continue else self._find_failed_gateway()
 
     async def _wait_for_lost_cluster(self) -> bool:
-        """Return True once a cluster that the test depends on does not respond, unless a link is proven to be blocked.
+        """Wait until a cluster that the test depends on is silent twice in a row, while no link is proven to be blocked.
 
-        The test itself would only give up after each of its requests has timed out.
+        The test itself would only give up after each of its requests has timed out. One silence may be a restart of the
+        API server. Return False if a needed gateway has failed.
         """
         ctx = self._ctx
         names = sorted({self._step.cluster, *self._needed_clusters} & ctx.clusters.keys())
+        silent: list[str] = []
         lost: list[str] = []
         while self.causes or not lost:
             await asyncio.sleep(STALL_SECONDS)
             answers = await gather_all(self._is_responding(name) for name in names)
-            lost = [name for name, is_responding in zip(names, answers, strict=True) if not is_responding]
+            silent_before = silent
+            silent = [name for name, is_responding in zip(names, answers, strict=True) if not is_responding]
+            lost = [name for name in silent if name in silent_before]
         text = f"The links from {self._step.cluster} were not tested: there is no response from {join_names(lost)}."
         ctx.warn(self._step, text, code=LINKS_UNTESTED)
         ctx.stalls.end_stall(self._step.id)
-        return True
+        return self._find_failed_gateway() is None
 
     async def _is_responding(self, cluster: str) -> bool:
         try:
             await self._ctx.clusters[cluster].client.version()
         except ApiError as error:
-            return error.state != "unreachable"
+            return error.status != 0
         return True
 
     async def _test_needed_links(self) -> bool:

@@ -250,7 +250,7 @@ class StallWatch:
             problem = replace(problem, cause=f"{problem.cause} while waiting for: {'; '.join(waiting_for)}")
             if retries:
                 problem = replace(problem, remedy=retries[0].remedy or "")
-            elif step.kind == "check":  # the checks of all clusters wait for each other
+            elif step.kind in ("check", "links"):  # they wait for the checks or the gateways of all clusters
                 problem = replace(problem, code=events.STEP_AWAITED)
         return replace(result, problem=problem)
 
