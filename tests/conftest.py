@@ -16,7 +16,14 @@ from tests.kubeconfig_guard import guard_kubeconfigs
 from tests.offline.attempts import guard_environment, take_attempts
 from tests.sample_events import SampleRuns
 
-pytest_plugins = ["tests.timing", "tests.selection", "tests.scheduling", "tests.resumption", "tests.reported_bugs"]
+pytest_plugins = [
+    "tests.timing",
+    "tests.budget",
+    "tests.selection",
+    "tests.scheduling",
+    "tests.resumption",
+    "tests.reported_bugs",
+]
 
 # Machines are noisy: how long an example takes is a benchmark's business, not a test's.
 # A commit gets the same examples in every run. BEVEL_TUI_EXPLORE=1 draws new ones.

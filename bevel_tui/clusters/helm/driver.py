@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import sys
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
@@ -91,6 +92,7 @@ def describe_render_error(operation: HelmOperation, reason: str) -> BevelError:
 def log_helm_call(operation: HelmOperation, *, is_render: bool = False) -> AbstractContextManager[TimedAction]:
     """Log an operation and its duration. The values are omitted because they may contain secrets."""
     verb = "template" if is_render else operation.verb
+    sys.audit("bevel_tui.helm", verb, operation.release)
     return log_duration(log, f"{operation.context}: helm {verb} {operation.namespace}/{operation.release}")
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import sys
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from functools import partial
@@ -74,6 +75,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
 
     Raises BevelError.
     """
+    sys.audit("bevel_tui.execute", proposal.network.name)  # lets a test suite or a host program count the runs
     run.proposal = proposal = forget_pins(proposal, run.built_images)
     ctx = create_run_context(run, proposal)
     announce_network_changes(run, proposal)

@@ -4,7 +4,7 @@ Python imports this module at its start if the folder is in PYTHONPATH, so it al
 It imports nothing that Python has not loaded by then. The file is needed because the product handles the error like any
 other network failure. Programs in other languages are not guarded.
 
-It also records the bugs that bevel-tui reports, for `tests/reported_bugs.py`.
+It also records the bugs that bevel-tui reports, for `tests/reported_bugs.py`, and the work that `tests/budget.py` counts.
 """
 
 import errno
@@ -15,11 +15,14 @@ import sys
 VARIABLE = "BEVEL_TUI_TEST_OUTSIDE"
 #: added to that name for the file of reported bugs
 BUGS_SUFFIX = ".bugs"
+#: added to that name for the file of counted work
+WORK_SUFFIX = ".work"
 
 _FILE_AT_START = os.environ.get(VARIABLE)  # a program may clear its environment
 _LOOKUPS = {"socket.getaddrinfo", "socket.gethostbyname"}
 _CALLS = {"socket.connect", "socket.sendto", "socket.sendmsg"}
-_EVENTS = {*_LOOKUPS, *_CALLS, "socket.gethostbyaddr", "bevel_tui.bug"}
+_WORK = {"bevel_tui.execute": "deployments", "bevel_tui.helm": "helm_runs", "import": "program_starts"}
+_EVENTS = {*_LOOKUPS, *_CALLS, *_WORK, "socket.gethostbyaddr", "bevel_tui.bug"}
 
 
 def _is_address(host: str) -> bool:
@@ -38,6 +41,10 @@ def refuse_outside(event: str, arguments: tuple) -> None:
         return
     if event == "bevel_tui.bug":  # a second hook would slow down every audited call
         _record(arguments[0], BUGS_SUFFIX)
+        return
+    if event in _WORK:
+        if event != "import" or arguments[0] == "bevel_tui":
+            _append(f"{_WORK[event]}\n", WORK_SUFFIX)
         return
     if event in _CALLS:
         if not isinstance(arguments[1], tuple) or not isinstance(arguments[1][0], str):
@@ -58,9 +65,15 @@ def refuse_outside(event: str, arguments: tuple) -> None:
 
 
 def _record(attempt: str, suffix: str = "") -> None:
+    _append(f"{attempt} by {' '.join(sys.argv)[-120:]!r}\n", suffix)
+
+
+def _append(text: str, suffix: str) -> None:
     if path := os.environ.get(VARIABLE, _FILE_AT_START):
         with open(path + suffix, "a", encoding="utf-8", errors="replace") as file:  # noqa: PTH123 - pathlib is not loaded yet
-            file.write(f"{attempt} by {' '.join(sys.argv)[-120:]!r}\n")
+            file.write(text)
 
 
-sys.addaudithook(refuse_outside)
+# A worker of pytest imports this file under two names, and two hooks would count everything twice.
+if __name__ == "sitecustomize" or not hasattr(sys.modules.get("sitecustomize"), "refuse_outside"):
+    sys.addaudithook(refuse_outside)
