@@ -104,8 +104,10 @@ def _select_missing(preset: Network, resolved: Network, access: str) -> dict[str
         {chain_id.SETTING, service_names.SETTING} if chain_id.has_chain_id_setting(preset) else {service_names.SETTING}
     )
     omitted = names - preset.platform.model_fields_set
+    # Entries leave out their defaults, because a preset may not state all of them, such as an empty `participants`.
+    short_values = resolved.platform.model_dump(mode="json", by_alias=True, exclude_defaults=True)
     platform = {
-        name: value
+        name: short_values.get(name, value)
         for name, value in resolved.platform.model_dump(mode="json", by_alias=True).items()
         # a shipped preset has gained settings that its earlier exports did not have
         if name in omitted or (name in preset.platform.model_fields_set and value != stated[name])

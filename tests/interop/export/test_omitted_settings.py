@@ -52,6 +52,14 @@ def test_the_lines_for_an_earlier_export_change_no_release(name):
     assert kept == list_releases(assume_running(load.load(name)))
 
 
+@pytest.mark.parametrize("name", shipped.names())
+def test_the_printed_lines_are_accepted_for_every_shipped_preset(name):
+    assert list_omitted_fields(add_printed_lines(name, NEW)) == []
+    assert (
+        add_printed_lines(name, EARLIER).platform.model_dump() == assume_running(load.load(name)).platform.model_dump()
+    )
+
+
 def test_the_lines_for_a_new_network_close_it_and_give_it_a_random_id():
     network = add_printed_lines("besu-two-clusters", NEW)
     refuse_unchosen_ways(network)
