@@ -144,6 +144,11 @@ def needs_report(network: Network, step: Step) -> bool:
     return visible_steps is None or not visible_steps.is_visible(network, step)
 
 
+def is_ledger_update(step: Step) -> bool:
+    """Return whether a step is a permanent change to a running ledger, such as the admission of an organization."""
+    return isinstance(step, ReleaseStep) and step.once and step.origin == "own"
+
+
 def run_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
     """Return the dependencies of each step in this operator's run, limited to own and awaited steps.
 

@@ -151,7 +151,7 @@ class Bundle(_Model):
     receivers: tuple[Words, ...] = Field(alias="for", min_length=1)
     created: AwareDatetime
     items: tuple[Item, ...] = Field((), max_length=MAX_ITEMS)
-    #: steps that the sender has completed and that the receiver is waiting for
+    #: steps that the sender has completed, and that the receiver waits for or that have changed the ledger
     done: tuple[Words, ...] = Field((), max_length=MAX_ITEMS)
     #: cluster -> IPv4 address of its gateway or nodes
     addresses: dict[str, Annotated[str, Field(pattern=r"^[0-9]{1,3}(\.[0-9]{1,3}){3}$")]] = {}

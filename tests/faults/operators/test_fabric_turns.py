@@ -43,6 +43,15 @@ async def found_and_upgrade(turns, order):
     assert servers == {(f"{name}-net", "cc-assets--2") for name in NAMES}
 
 
+async def lose_cluster_and_deploy(turns):
+    turns.document["clusters"][1]["context"] = "bevel-south"
+    await turns.send_bundle("maker", "carrier")
+    options = api.RunOptions(kubeconfig=turns.kubeconfig, journal=False, waits_for_others=False)
+    events = [event async for event in api.deploy(turns.seen_by("carrier"), options)]
+    assert events[-1].exit_code == ExitCode.USAGE and "bevel-tui restore" in events[-1].remedy
+    assert not list(turns.world.sites["bevel-south"].view.all("StatefulSet"))
+
+
 @pytest.mark.parametrize("order", ORDERS)
 def test_operators_found_a_network_upgrade_its_chaincode_and_add_a_channel(tmp_path, order):
     async def operate():
@@ -52,6 +61,7 @@ def test_operators_found_a_network_upgrade_its_chaincode_and_add_a_channel(tmp_p
             await turns.deploy_in_turns(order, 3, WITH_FOUNDER)
             finance = turns.channels["finance"]
             assert (len(finance.orderers), len(finance.peers), finance.batch["timeout"]) == (3, 3, "1s")
+            await lose_cluster_and_deploy(turns)
 
     run_in_virtual_time(operate())
 

@@ -12,8 +12,9 @@ from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.consortium.terms import digest_terms, read_terms
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import facts_of, list_owed_steps, owners_of
-from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step
+from bevel_tui.plan.ownership import facts_of, is_ledger_update, list_owed_steps, needs_report, owners_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.steps import ClusterFact, HandoffStep, Step
 from bevel_tui.stored.formats import HANDOFF_BUNDLE
 
 
@@ -26,7 +27,8 @@ class NeededMaterial:
     exports: tuple[HandoffStep, ...]
     reported: tuple[Step, ...]
     facts: tuple[ClusterFact, ...]
-    #: Permanent steps that nobody awaits in this plan. An operator who has not finished their change may still do so
+    #: Permanent steps that nobody awaits from a bundle in this plan. An operator who has not finished their change may
+    #: still do so, and one who has lost their keys cannot ask the ledger whether it has their certificates
     past: tuple[Step, ...]
 
     @classmethod
@@ -36,7 +38,7 @@ class NeededMaterial:
         waiting = (step for step in plan.steps if not owners_of(network, step).isdisjoint(receivers))
         exports = (step for step in own if isinstance(step, HandoffStep) and step.crossing == "export")
         owed = list_owed_steps(network, plan.steps)
-        permanent = (step for step in own if isinstance(step, ReleaseStep) and step.once and step.origin == "own")
+        permanent = (step for step in own if is_ledger_update(step) or _is_admitting_step(network, step))
         clusters = {organization.cluster for organization in network.organizations if organization.name in senders}
         return cls(
             senders=tuple(senders),
@@ -46,6 +48,11 @@ class NeededMaterial:
             facts=tuple(facts_of((step for step in waiting if not step.managed), clusters)),
             past=tuple(step for step in permanent if step.id not in owed),
         )
+
+
+def _is_admitting_step(network: Network, step: Step) -> bool:
+    """Return whether a step may put organizations' certificates on the ledger."""
+    return platform(network.platform.type).members_in_genesis and not needs_report(network, step)
 
 
 @dataclass(slots=True)

@@ -31,9 +31,9 @@ from bevel_tui.plan.observed.observed_state import (
     collect_each,
     select_each,
 )
-from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.observed.questions import ImportedBundles, ReleaseValues
 from bevel_tui.plan.observed.recorded_state_loader import has_genesis, list_newest_revisions
-from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.plan.ownership import awaited_steps, is_ledger_update
 from bevel_tui.plan.step_queries import (
     add_dependent_ids,
     add_needed_ids,
@@ -72,7 +72,7 @@ def find_losses(proposal: DraftProposal, recorded_state: PermanentFacts, steps: 
         each.name: (each.cluster, namespace_of(recorded_state.applied, each))
         for each in recorded_state.applied.organizations
     }
-    known_to_others = _find_known_to_others(proposal, steps)
+    known_to_others = _find_known_to_others(proposal, steps, recorded_state)
     candidates = [
         organization
         for organization in proposal.own_organizations
@@ -145,7 +145,9 @@ def _may_be_missing_passwords(proposal: DraftProposal, step: Step) -> bool:
     return isinstance(step, PasswordsStep) and (proposal.command.close or not step.protects_keys)
 
 
-def _find_known_to_others(proposal: DraftProposal, steps: Sequence[Step]) -> set[str]:
+def _find_known_to_others(
+    proposal: DraftProposal, steps: Sequence[Step], recorded_state: PermanentFacts | None = None
+) -> set[str]:
     """Return this operator's organizations whose certificates are on the ledger, according to imported bundles.
 
     For an operator who has lost their cluster, the bundles are the only evidence of this.
@@ -155,16 +157,27 @@ def _find_known_to_others(proposal: DraftProposal, steps: Sequence[Step]) -> set
     has_others = not all(each.managed for each in network.organizations)
     if proposal.running.has_records or not has_others or not platform(network.platform.type).members_in_genesis:
         return set()
-    received = proposal.running.answer(ImportedBundles(network.name))
-    return {name for name in own_names if _is_reported(name, steps, received)}
+    done_ids = proposal.running.answer(ImportedBundles(network.name)).done
+    return {name for name in own_names if _is_reported(name, steps, done_ids, recorded_state)}
 
 
-def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> bool:
-    """Return whether other operators have completed the steps that use an organization's certificates."""
+def _is_reported(
+    name: str, steps: Sequence[Step], done_ids: frozenset[str], recorded_state: PermanentFacts | None
+) -> bool:
+    """Return whether other operators have completed the steps that put an organization's certificates on the ledger."""
     exports = [s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)]
     users = add_dependent_ids(map_needs(s for s in steps if not s.managed), exports) & awaited_steps(steps).keys()
-    # after membership changes, the genesis may contain an organization that left and is now rejoining
-    return bool(users & received.done) and (users <= received.done or not received.founding)
+    if users.isdisjoint(done_ids):
+        return False
+    if recorded_state is None:
+        return True
+    record = platform(recorded_state.founding.platform.type)
+    history, rules = record.history(), record.change_rules()
+    if history is None or not history.grew(recorded_state):
+        return True
+    # The genesis may contain an organization that has left, or whose new admission is still to come.
+    update_ids = {step.id for step in steps if step.id in users and is_ledger_update(step)}
+    return update_ids <= done_ids and bool(rules and rules.bound(recorded_state, name))
 
 
 def _add_unknown_clusters(
