@@ -104,18 +104,23 @@ def _list_foreign_claims(network: Network, bundle: Bundle, senders: Collection[O
     """Yield a reason for each statement about an object, step or cluster that is not the senders'."""
     namespaces = {namespace_of(network, sender) for sender in senders}
     clusters = {sender.cluster for sender in senders}
-    others = (organization for organization in network.organizations if organization not in senders)
-    foreign_places = {(organization.cluster, namespace_of(network, organization)) for organization in others}
     for item in bundle.items:
         if item.source.namespace not in namespaces:
             yield f"it speaks for another organization: {printable(item.handoff)}"
     for step_id in bundle.done:
-        cluster, _, rest = step_id.partition("/")
-        if cluster not in clusters or (cluster, rest.partition("/")[0]) in foreign_places:
+        if is_foreign_step(network, step_id, bundle.senders):
             yield f"it speaks for another organization: {printable(step_id)}"
     for cluster, address in bundle.addresses.items():
         if cluster not in clusters or not is_ipv4(address):
             yield f"it has an invalid address, or that of another organization's cluster: {printable(cluster)}"
+
+
+def is_foreign_step(network: Network, step_id: str, senders: Collection[str]) -> bool:
+    """Return whether a step's ID places it outside the senders' clusters, or in another organization's namespace."""
+    cluster, _, rest = step_id.partition("/")
+    residents = [organization for organization in network.organizations if organization.cluster == cluster]
+    foreign_namespaces = {namespace_of(network, one) for one in residents if one.name not in senders}
+    return all(one.name not in senders for one in residents) or rest.partition("/")[0] in foreign_namespaces
 
 
 def refuse_other_ledger(network: Network, bundle: Bundle, received: ReceivedContent, allowed: Collection[str]) -> None:

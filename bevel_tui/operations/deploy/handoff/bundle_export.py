@@ -33,6 +33,7 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.handoff.bundle_content import BundleSigner, NeededMaterial, ReadyMaterial, build_bundle
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
+from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
@@ -85,8 +86,7 @@ async def make_bundle(
     async with open_clusters(network, list_own_clusters(network), options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(next(iter(clusters.values())).client):
             ready = await _BundleReader(plan, clusters, parts.reach(network, options)).read_material(needed)
-            is_needed = is_signed or not is_described_by_preset(recorded_state, needed.receivers)
-            memory = share_record(recorded_state) if is_needed else {}
+            memory = share_record(recorded_state) if is_record_needed(network, needed, recorded_state) else {}
             bundle = build_bundle(resolve_network(network, recorded_state), needed, ready, memory)
             inbox = Inbox(network, (access.client for access in clusters.values()))
             if network.consortium is not None:
@@ -97,6 +97,20 @@ async def make_bundle(
         with contextlib.suppress(ApiError):
             await inbox.store(lambda content: _note_export(content, bundle))
     return bundle
+
+
+def is_record_needed(network: Network, needed: NeededMaterial, recorded_state: RecordedState | None) -> bool:
+    """Return whether a receiver without records needs the sender's to plan what the bundle delivers."""
+    if recorded_state is None:
+        return False
+    if network.consortium is not None or not is_described_by_preset(recorded_state, needed.receivers):
+        return True
+    # A ledger can have other steps than a new one, such as updates from the time when it had only one operator.
+    try:
+        planned_ids = {step.id for step in build(network).steps}
+    except BevelError:  # the preset is only valid with the settings of the running network
+        return True
+    return any(step.id not in planned_ids for step in (*needed.exports, *needed.reported))
 
 
 def share_record(recorded_state: RecordedState | None) -> dict[str, str]:

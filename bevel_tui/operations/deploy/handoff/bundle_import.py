@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.exchange.verify_bundle import refuse_other_ledger, verify_bundle
+from bevel_tui.clusters.exchange.verify_bundle import is_foreign_step, refuse_other_ledger, verify_bundle
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import (
@@ -117,11 +117,20 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
 
 
 def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
+    """Return the clusters that wait for the bundle's reports, and append the reason for each refused one to `reasons`.
+
+    The senders also report permanent steps that this plan may lack, because only their records explain them.
+    """
     by_id = {step.id: step for step in plan.steps}
     waiting = awaited_steps(plan.steps)
     clusters: set[str] = set()
     for name in bundle.done:
-        if name not in by_id or owners_of(network, by_id[name]).isdisjoint(bundle.senders):
+        is_foreign = (
+            owners_of(network, by_id[name]).isdisjoint(bundle.senders)
+            if name in by_id
+            else is_foreign_step(network, name, bundle.senders)
+        )
+        if is_foreign:
             reasons.append(f"{name}: {', '.join(bundle.senders)} has no such step in your plan")
         clusters.update(cluster for step in waiting.get(name, ()) for cluster in list_required_clusters(step))
     return clusters
