@@ -76,7 +76,7 @@ def list_unapplied_changes(
     """Yield an effect for each change that would not be applied. `effects` holds what other rules already found."""
     if any(effect.kind in ("found", "never") for effect in effects):
         return
-    wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
+    wanted = resolve_defaults(wanted, recorded_state.running, recorded_state.founding)
     moved = {effect.name for effect in effects if effect.kind == "move"}
     for stored in platform(wanted.platform.type).ledger_values:
         refusals = list(_compare_ledger_value(planner, recorded_state, wanted, stored, moved, read))

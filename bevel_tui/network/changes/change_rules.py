@@ -94,7 +94,7 @@ TABLE: tuple[GenesisField, ...] = (
 
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
     """Return the effects of changing the recorded network in `recorded_state` to `wanted`, except those on individual nodes."""
-    wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
+    wanted = resolve_defaults(wanted, recorded_state.running, recorded_state.founding)
     fixed = tuple(_find_genesis_changes(recorded_state.founding, wanted))
     if any(effect.path == "platform.type" for effect in fixed):
         return fixed

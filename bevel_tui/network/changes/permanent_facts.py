@@ -26,7 +26,7 @@ Facts = TypeVar("Facts", bound=PermanentFacts)
 
 def predict_facts(recorded_state: Facts, network: Network, taken: TakenPorts | None = None) -> Facts:
     """Return the permanent facts as they will be after `network` is fully deployed. See `assign_permanent_ports` for `taken`."""
-    network = resolve_defaults(network, recorded_state.deployed, recorded_state.founding)
+    network = resolve_defaults(network, recorded_state.running, recorded_state.founding)
     history = platform(network.platform.type).history()
     return replace(
         recorded_state,
@@ -37,6 +37,7 @@ def predict_facts(recorded_state: Facts, network: Network, taken: TakenPorts | N
         created=recorded_state.created & {organization.name for organization in network.organizations},
         is_complete=True,
         completed=None,
+        is_upgraded=False,
         attempted=None,
         leaving=(),
         listed=LedgerLists(),
@@ -57,7 +58,7 @@ def resolve_network(network: Network, recorded_state: PermanentFacts | None) -> 
     """Prepare a network for the planners by resolving its defaults and exposure from its recorded state, if any."""
     if recorded_state is None:
         return resolve_defaults(network)
-    return resolve_exposure(resolve_defaults(network, recorded_state.deployed, recorded_state.founding), recorded_state)
+    return resolve_exposure(resolve_defaults(network, recorded_state.running, recorded_state.founding), recorded_state)
 
 
 def resolve_exposure(network: Network, recorded_state: PermanentFacts) -> Network:

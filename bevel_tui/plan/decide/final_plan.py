@@ -179,7 +179,7 @@ def _infer_recorded_state(proposal: DraftProposal, preset: Network) -> tuple[Dra
     recorded_state = update_from_live_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
     recorded_state = correct_chain_id(recorded_state, running)
     if recorded_state is not presumed:
-        network = resolve_defaults(stated, recorded_state.deployed, recorded_state.founding)
+        network = resolve_defaults(stated, recorded_state.running, recorded_state.founding)
     elif not is_running:
         return proposal, None
     return replace(proposal, network=network), infer_exposure(recorded_state, running)

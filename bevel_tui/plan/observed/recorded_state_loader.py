@@ -25,6 +25,7 @@ from bevel_tui.plan.observed.genesis_chain_id import correct_chain_id
 from bevel_tui.plan.observed.ledger_members import find_node_keys
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, collect_each, pair_each
 from bevel_tui.plan.observed.questions import ImportedBundles, ReleaseValues
+from bevel_tui.plan.observed.running_version import mark_upgraded
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.chain_id import fill_chain_id, find_chain_id
 from bevel_tui.platforms.common.membership import list_nodes
@@ -71,7 +72,7 @@ def load_recorded_state(
         return None
     if find_attempted_network(running, recorded_state) is None:  # otherwise, the genesis may be the replaced ledger's
         recorded_state = correct_chain_id(recorded_state, running)
-    return replace(recorded_state, created=created, has_created=True)
+    return replace(mark_upgraded(recorded_state, running), created=created, has_created=True)
 
 
 def find_attempted_network(running: ObservedState, recorded_state: RecordedState) -> Network | None:
@@ -191,7 +192,7 @@ def resolve_recorded(network: Network, recorded_state: PermanentFacts | None, ru
     defaults that it chose.
     """
     if recorded_state is not None:
-        return resolve_defaults(network, recorded_state.deployed, recorded_state.founding)
+        return resolve_defaults(network, recorded_state.running, recorded_state.founding)
     applied = stored_records.find_applied_network(network.name, running.records.values())
     inventory = stored_records.select_inventory(running.records.values())
     if stored_records.LEAVING_KEY in inventory:  # `applied` is a replaced ledger, whose chain ID must not be used again

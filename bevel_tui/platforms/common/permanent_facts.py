@@ -65,6 +65,8 @@ class PermanentFacts:
     completed: Network | None = None
     #: whether the ledger has run without a founding record, so that `founding` is only a guess; not stored
     is_inferred: bool = field(default=False, compare=False)
+    #: whether this operator's nodes already run the version of `applied`, although that is not complete; not stored
+    is_upgraded: bool = field(default=False, compare=False)
     #: the preset of an unfinished run that was going to remove something, while `applied` is the one before it; not stored
     attempted: Network | None = field(default=None, compare=False)
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
@@ -90,6 +92,14 @@ class PermanentFacts:
     def deployed(self) -> Network:
         """The last Network that is known to have been fully deployed, or the requested one if there is none."""
         return self.completed or self.applied
+
+    @property
+    def running(self) -> Network:
+        """The Network whose values a preset keeps by omitting them: `deployed`, with the version that the nodes run."""
+        if not self.is_upgraded:
+            return self.deployed
+        settings = self.deployed.platform.model_copy(update={"version": self.applied.platform.read_version()})
+        return self.deployed.model_copy(update={"platform": settings})
 
     def is_absent(self, organization: str) -> bool:
         """Return whether the organization is this operator's, but cannot sign, vote or run a step in this run."""

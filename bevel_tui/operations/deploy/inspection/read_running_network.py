@@ -23,6 +23,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
+from bevel_tui.plan.observed.running_version import has_open_upgrade, mark_upgraded
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.chain_id import is_chain_id_omitted
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -55,7 +56,10 @@ async def read_recorded_state(network: Network, options: RunOptions) -> Recorded
 
 
 async def read_stored_state(network: Network, kubeconfig: str | None = None) -> RecordedState | None:
-    """Return what the records in the responding clusters say, without checking them. Raises BevelError if unreadable."""
+    """Return what the records in the responding clusters say. Raises BevelError if they are unreadable.
+
+    Only the version of an unfinished upgrade is checked against the nodes, as far as they can be read.
+    """
     histories = await read_histories(network, kubeconfig)
     stored_records.refuse_newer_records(network.name, histories)
     founding = stored_records.select_founding(histories)
@@ -63,9 +67,18 @@ async def read_stored_state(network: Network, kubeconfig: str | None = None) -> 
         applied = stored_records.find_applied_network(network.name, histories)
         return None if applied is None else RecordedState.infer(applied)
     try:
-        return stored_records.parse_founding(founding, network.name, stored_records.select_inventory(histories))
+        state = stored_records.parse_founding(founding, network.name, stored_records.select_inventory(histories))
     except stored_records.UNREADABLE as error:
         raise stored_records.describe_unreadable(network.name, error) from None
+    if not has_open_upgrade(state):
+        return state
+    clusters, _ = await connect_each(network, list_own_clusters(network), kubeconfig, connect_client)
+    try:
+        return await evaluate(partial(mark_upgraded, state), start_observation(network, clusters), clusters)
+    except BevelError:
+        return state
+    finally:
+        await close_connections(clusters.values())
 
 
 async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:
