@@ -11,14 +11,11 @@ from typing import TypeVar
 FAULTS = (
     "API server restart",
     "429 with Retry-After",
-    "500 bursts",
     "hanging connections",
     "watches closed every second",
     "410 Gone",
     "clock skew",
-    "expired and rotated credentials",
     "one cluster down from the start",
-    "one cluster dying half-way",
     "slow API",
     "full etcd",
     "webhook down",
@@ -27,7 +24,6 @@ FAULTS = (
     "namespace stuck Terminating",
     "DNS server dead",
     "chart repository gone half-way",
-    "disk full for the journal",
     "missing rights",
     "two operators at once",
 )

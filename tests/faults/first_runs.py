@@ -60,7 +60,6 @@ NETWORKS = {
         "gateway": {"type": "none"},
         "organizations": [{"name": "alpha", "cluster": "east", "quorum": {"validators": 4, "members": 0}}],
     },
-    "external-dns": {"dns": {"mode": "external-dns"}},
     "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
     "two-clusters": {"clusters": [_EAST, _WEST], "organizations": [_ALPHA, _BETA]},
     "three-clusters": {

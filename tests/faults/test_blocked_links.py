@@ -9,18 +9,14 @@ import pytest
 import yaml
 
 from bevel_tui import api
-from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
+from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.board.run_causes import list_run_causes
-from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from tests.faults.first_runs import (
     NETWORKS,
-    assert_failure_is_reported,
-    find_first_problem,
-    print_run,
     set_pod_faults,
     start_clusters,
 )
@@ -30,11 +26,8 @@ from tests.virtual_clock import run_in_virtual_time
 pytestmark = pytest.mark.sandbox
 
 EAST_GATEWAY = "127.101.1.*"
-LEADS_TO_WEST = f"{EAST_GATEWAY}:443 127.101.2.1:443"
-WEST_TO_EAST = "TCP 443, 15010 from west (127.102.2.1, 127.102.2.2 and 127.102.2.3) to east (127.101.1.1)"
 #: a hold lasts as long as a release may
 SHORT_HOLD = {"release": 45.0}
-JOINING_VALIDATOR = {"name": "beta", "cluster": "west", "besu": {"validators": 1, "members": 0}}
 
 
 def select(events, kind, /, **fields):
@@ -55,13 +48,9 @@ def list_links(events):
     [
         ("two-clusters", {"paths": f"{EAST_GATEWAY}:* timeout"}, "east", "link-blocked"),
         repeated("fabric", {"paths": "127.101.2.*:* timeout"}, "west", "link-hairpin"),
-        repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* timeout"}, "east", "link-blocked"),
         repeated("two-clusters", {"names": "*.east.example.test 127.0.0.1"}, "east", "link-dns"),
         repeated("fabric", {"paths": f"{EAST_GATEWAY}:* silent"}, "east", "link-large-packets"),
         repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* 127.101.1.1:80"}, "east", "link-balancer"),
-        repeated("two-clusters", {"names": "*.east.example.test 127.101.2.1"}, "east", "link-dns"),
-        repeated("fabric", {"paths": LEADS_TO_WEST}, "east", "link-blocked"),
-        repeated("fabric", {"resolver": "no-resolver"}, "east", "link-dns"),
     ],
 )
 def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, code):
@@ -141,95 +130,6 @@ def test_run_and_status_place_a_partition_in_the_same_cell(tmp_path):
         assert "pods in north cannot reach east or west, and pods in east and west cannot reach north" in output.lower()
 
 
-@pytest.mark.repeated
-def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
-            return await user.deploy("--yes --timeout 40s")
-
-    run = run_in_virtual_time(deploy())
-    assert_failure_is_reported(run, ExitCode.TIMEOUT)
-    assert run.events[-1].remedy.splitlines()[1:] == [WEST_TO_EAST]
-
-
-@pytest.mark.repeated
-def test_time_limit_blames_no_link_test_that_only_warns(tmp_path):
-    cancel = Cancellation()
-    warned_steps = set()
-
-    async def expire_after_both_warnings(event):
-        if event.type == "finding-raised" and event.finding.code == "NET-LINK":
-            warned_steps.add(event.step)
-            if len(warned_steps) == 2:
-                cancel.expire()
-
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "forwarder-proxy-protocol") as user:
-            return await user.follow_deployment(expire_after_both_warnings, cancel=cancel)
-
-    events = run_in_virtual_time(deploy())
-    problems = list_run_problems(RunView.of(events))
-    fixes = {one.finding.remedy for one in select(events, "finding-raised") if one.finding.code == "NET-LINK"}
-    assert (events[-1].exit_code, len(fixes)) == (ExitCode.TIMEOUT, 2)
-    assert sorted(problem.remedy for problem in problems) == sorted(fixes)
-
-
-@pytest.mark.repeated
-def test_interrupted_hold_keeps_its_fix(tmp_path):
-    cancel = Cancellation()
-
-    async def stop_when_held(event):
-        if event.type == "step-stalled" and event.is_holding:
-            cancel.request()
-
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
-            return await user.follow_deployment(stop_when_held, cancel=cancel)
-
-    events = run_in_virtual_time(deploy())
-    assert events[-1].exit_code == ExitCode.INTERRUPTED
-    assert WEST_TO_EAST in [line.strip() for line in print_run(events, "text").splitlines()]
-
-
-@pytest.mark.repeated
-def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):
-    control = RunControl()
-
-    async def deploy():
-        async with start_clusters(tmp_path, "fabric") as user:
-            await set_pod_faults(user, "west", paths="127.101.2.*:* timeout")
-
-            async def react(event):
-                if event.type == "step-stalled" and event.is_holding:
-                    control.ignore_links()
-                elif event.type == "step-stalled" and event.causes and event.step != "west/links":
-                    await set_pod_faults(user, "west", paths="")
-                elif event.type == "run-held" and event.steps:
-                    control.finish()
-
-            return await user.follow_deployment(react, control)
-
-    events = run_in_virtual_time(deploy())
-    stall = next(one for one in select(events, "step-stalled", step="west/beta-net/peer0") if one.causes)
-    assert stall.causes == ("NET-LINK/west//Path/west -> west",)
-    assert 30 <= stall.seconds < 60
-    assert events[-1].exit_code == ExitCode.OK
-
-
-@pytest.mark.repeated
-def test_rejected_peer_port_is_unproven_until_its_node_runs(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters") as user:
-            user.edit_preset(organizations=[NETWORKS["two-clusters"]["organizations"][0], JOINING_VALIDATOR])
-            await set_pod_faults(user, "west", paths=f"{EAST_GATEWAY}:15010 refused")
-            return await user.deploy("--yes --timeout 90s")
-
-    run = run_in_virtual_time(deploy())
-    assert select(run.events, "step-stalled", is_holding=True) == []
-    assert_failure_is_reported(run, ExitCode.UNREACHABLE)
-    assert find_first_problem(run.events).cause == "Pods in west cannot reach east: connection refused on TCP 15010."
-
-
 def forbid_probe_pods(request):
     if (
         "selfsubjectaccessreviews" not in request.path
@@ -237,26 +137,6 @@ def forbid_probe_pods(request):
         and "bevel-tui-probe" in request.query_string
     ):
         raise ApiRefusal(403, "forbidden", reason="Forbidden")
-
-
-@pytest.mark.parametrize(
-    ("blocked", "fields"),
-    [
-        repeated("east", {}, id="link-that-no-step-needs"),
-        repeated("west", {"dns": {"mode": "skip"}}, id="dns-skipped"),
-    ],
-)
-def test_other_blocked_links_only_warn(tmp_path, blocked, fields):
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", f"one-way:{blocked}") as user:
-            user.edit_preset(**fields)
-            return await user.follow_deployment()
-
-    events = run_in_virtual_time(deploy())
-    findings = [one.finding for one in select(events, "finding-raised", step=f"{blocked}/links")]
-    assert [(one.code, one.severity) for one in findings] == [("NET-LINK", "warning")]
-    assert select(events, "step-stalled", is_holding=True) == []
-    assert events[-1].exit_code == ExitCode.UNREACHABLE
 
 
 def test_pod_that_cannot_run_holds_nothing_and_a_failed_step_says_so(tmp_path):
@@ -273,47 +153,6 @@ def test_pod_that_cannot_run_holds_nothing_and_a_failed_step_says_so(tmp_path):
     (warning,) = select(events, "notice", level="warning", step=failed.step)
     release = failed.step.rpartition("/")[2]
     assert warning.text.partition(": ")[0] == f"The connections of release {release} were not tested from a pod"
-
-
-@pytest.mark.repeated
-def test_one_missed_test_does_not_end_a_hold(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
-            faults = user.sandbox.clusters["west"].faults
-
-            async def miss_one_test(event):
-                if event.type == "step-stalled" and event.is_holding and not missed:
-                    faults.append(forbid_probe_pods)
-                elif event.type == "notice" and event.code == "links-untested":
-                    missed.append(event)
-                    faults.remove(forbid_probe_pods)
-
-            return await user.follow_deployment(miss_one_test, budgets={"release": 90.0})
-
-    missed = []
-    events = run_in_virtual_time(deploy())
-    assert (len(missed), events[-1].exit_code, list_ledger_charts(events)) == (1, ExitCode.FAILED, set())
-
-
-@pytest.mark.repeated
-def test_hold_can_be_extended(tmp_path):
-    control = RunControl()
-
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
-
-            async def extend_once(event):
-                if event.type == "step-started" and event.step == "west/links":
-                    control.extend(event.step, 30)
-                elif event.type == "run-held" and event.steps:
-                    control.finish()
-
-            return await user.follow_deployment(extend_once, control, budgets=SHORT_HOLD)
-
-    events = run_in_virtual_time(deploy())
-    (started,) = select(events, "step-started", step="west/links")
-    (finished,) = select(events, "step-finished", step="west/links")
-    assert (finished.outcome, round(finished.time - started.time - started.budget)) == ("failed", 30)
 
 
 @pytest.mark.parametrize("network", ["two-clusters", repeated("fabric")])

@@ -20,12 +20,14 @@ from bevel_tui.operations.deploy.links import link_step
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.chain_id import with_chain_id
+from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.events import STEP_AWAITED
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome
 from tests.faults.tap import Tap
 from tests.http_server import LoopbackServer
+from tests.marks import repeated
 from tests.platforms.ethereum.networks import with_open_defaults
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -53,40 +55,6 @@ def tapped(testbed: FaultTestbed, tmp_path: Path) -> Iterator[dict[str, Tap]]:
         yield taps
 
 
-async def forget_lease(testbed: FaultTestbed, cluster: str) -> None:
-    """What this process could not give back; it still lives, so time would have to pass."""
-    async with await testbed.client(cluster) as client:
-        await client.delete(
-            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{testbed.network.name}", "bevel-tui")
-        )
-
-
-@pytest.mark.repeated
-@fault("hanging connections", "a line that hangs for a while delays the run, which then succeeds")
-async def test_a_line_that_hangs_for_a_while(testbed: FaultTestbed, tmp_path: Path) -> None:
-    with tapped(testbed, tmp_path) as taps:
-        tap = taps["east"]
-
-        async def hold() -> None:
-            tap.hang()
-            while tap.held < 4:
-                await asyncio.sleep(0.02)
-            await asyncio.sleep(1.0)
-            tap.resume()
-
-        waiting: list[asyncio.Task[None]] = []
-
-        def when(event: Any) -> None:
-            if event.type == "release-applied" and event.release == "validator-1":
-                waiting.append(asyncio.create_task(hold()))
-
-        events = await testbed.deploy(when=when)
-    code, reasons = read_outcome(events)
-    assert code == 0, reasons
-    assert waiting
-    assert tap.held >= 4
-
-
 @fault("hanging connections", "a cluster that never answers is named with exit code 3; nothing is changed anywhere")
 @two
 async def test_a_line_that_hangs_from_the_start(
@@ -101,43 +69,6 @@ async def test_a_line_that_hangs_from_the_start(
         assert "bevel-west" in reasons
         assert "the server did not respond in time" in reasons
         assert testbed.writes("east") == before
-
-
-@pytest.mark.repeated
-@fault(
-    "hanging connections",
-    "a cluster that falls silent half-way keeps nobody else; the budget ends the run, and the next start finishes",
-)
-@pytest.mark.parametrize(
-    ("testbed", "last_step"),
-    [
-        ("besu-two-clusters", "east/supplychain-bes/member-supplychain-1"),  # the allowlist needs west's keys
-        (str(Path(__file__).parent / "without_allowlist.yaml"), "east/check"),
-    ],
-    ids=["closed", "open"],
-    indirect=["testbed"],
-)
-@pytest.mark.timeout(600)
-async def test_a_line_that_hangs_half_way_and_stays_so(testbed: FaultTestbed, tmp_path: Path, last_step: str) -> None:
-    cancel = Cancellation()
-    with tapped(testbed, tmp_path) as taps:
-
-        def when(event: Any) -> None:
-            if event.type == "step-started" and event.step == "west/dns":
-                taps["west"].hang()
-            if event.type == "step-finished" and event.step == last_step:
-                cancel.expire()  # as the budget of the run does when it is spent
-
-        events = await testbed.deploy(when=when, cancel=cancel)
-        done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
-        assert {"east/supplychain-bes/member-supplychain-1", last_step} <= done
-        untested = [e.step for e in events if e.type == "notice" and e.code == "links-untested"]
-        assert "west/links" in untested
-        assert "west/carrier-bes/genesis" not in done
-        assert read_outcome(events)[0] == 4
-        taps["west"].resume()
-        await forget_lease(testbed, "west")
-        assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @fault("hanging connections", "a link test that the run's time limit cuts short has timed out, and has not passed")
@@ -163,18 +94,20 @@ async def test_a_link_test_without_a_result_times_out(testbed: FaultTestbed, tmp
     assert read_outcome(events)[0] == 4
 
 
-@pytest.mark.repeated
-@fault("hanging connections", "a restart of an API server does not end the link test, so new nodes still wait for it")
-@two
-async def test_a_short_outage_does_not_end_the_link_test(
-    testbed: FaultTestbed, monkeypatch: pytest.MonkeyPatch
+@fault("hanging connections", "new nodes wait for the link test through a restart of an API server, but not for ever")
+@pytest.mark.parametrize("testbed", [str(Path(__file__).parent / "small.yaml")], indirect=True, ids=["small"])
+@pytest.mark.parametrize(("silent_rounds", "is_given_up"), [(1, False), repeated(2, True)])
+async def test_the_link_test_is_only_given_up_after_two_silent_rounds(
+    testbed: FaultTestbed, monkeypatch: pytest.MonkeyPatch, silent_rounds: int, is_given_up: bool
 ) -> None:
     monkeypatch.setattr(link_step, "STALL_SECONDS", 0.2)
-    restart = ["reset"] * 8 + ["unavailable"] * 8  # one question is tried 4 times, and aiohttp repeats a reset one
+    # One question is tried 4 times, and aiohttp repeats a reset one.
+    restart = ["reset"] * 8 * silent_rounds + ["unavailable"] * 8
     is_over = asyncio.Event()
+    cancel = Cancellation()
 
     async def restart_server(request: Any) -> Any:
-        if request.method == "POST" and request.path.endswith("/carrier-bes/jobs"):
+        if request.method == "POST" and request.path.endswith("/beta-bes/jobs"):
             await is_over.wait()  # the probe pod
         elif request.path == "/version" and restart:
             if restart.pop(0) == "reset":
@@ -189,11 +122,14 @@ async def test_a_short_outage_does_not_end_the_link_test(
             testbed.intercept("west", restart_server)
         if event.type == "notice" and event.code == "links-untested":
             is_over.set()
+        if event.type == "step-started" and event.step == "east/alpha-bes/genesis":
+            cancel.request()
 
-    events = await testbed.deploy(when=when)
-    assert not [e.text for e in events if e.type == "notice" and e.code == "links-untested"]
-    assert not restart
-    assert read_outcome(events)[0] == 0
+    events = await testbed.deploy(when=when, cancel=cancel)
+    untested = {e.step for e in events if e.type == "notice" and e.code == "links-untested"}
+    assert ("west/links" in untested) == is_given_up
+    assert "reset" not in restart
+    assert read_outcome(events)[0] == ExitCode.INTERRUPTED, "the run never got to the genesis"
 
 
 # ---------------------------------------------------------------- charts

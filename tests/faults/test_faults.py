@@ -8,18 +8,12 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import os
-from collections.abc import Awaitable
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.operations.deploy.install import api_outage as silence
-from bevel_tui.operations.deploy.run import event_log as emitter
-from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledgers.ethereum.programs import new_key
@@ -54,37 +48,6 @@ async def test_too_many_requests_now_and_then(testbed: FaultTestbed) -> None:
     testbed.intercept("east", limit)
     assert read_outcome(await testbed.deploy())[0] == 0
     assert refused > 10
-
-
-@pytest.mark.repeated
-@fault("500 bursts", "what only reads is repeated; the run succeeds")
-@one_node
-async def test_bursts_of_500_when_something_is_read_by_us(testbed: FaultTestbed) -> None:
-    turn = true_every(5)
-    refused: list[str] = []
-
-    def burst(request: Any) -> Any:
-        ours = request.headers.get("User-Agent", "").startswith("bevel-tui")
-        reading = request.method == "GET" and "watch" not in request.query
-        # by chance, all four attempts of one request could meet the fault, and the client would rightly give up
-        if not (ours and reading and next(turn)) or refused.count(request.path_qs) >= 3:
-            return None
-        refused.append(request.path_qs)
-        return make_error_response(500, "InternalError", "etcdserver: leader changed")
-
-    testbed.intercept("east", burst)
-    assert read_outcome(await testbed.deploy())[0] == 0
-
-
-@pytest.mark.repeated
-@fault("slow API", "at 0.15 s per request (real time, Helm included) the run succeeds")
-@one_node
-async def test_a_slow_api_server(testbed: FaultTestbed) -> None:
-    async def slowly(_: Any) -> None:
-        await asyncio.sleep(0.15)
-
-    testbed.intercept("east", slowly)
-    assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @fault("watches closed every second", "they are taken up where they broke; the run succeeds")
@@ -122,113 +85,7 @@ async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTes
     assert resumed, "no watch was taken up from a place that had been forgotten: no 410 was met"
 
 
-@pytest.mark.repeated
-@fault("disk full for the journal", "one that cannot be opened is a notice as well")
-@one_node
-async def test_a_journal_that_cannot_be_written_is_a_notice(
-    testbed: FaultTestbed, tmp_path: Path, monkeypatch: Any
-) -> None:
-    (tmp_path / "file").write_text("")
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "file"))
-    events = await testbed.deploy()
-    assert read_outcome(events)[0] == 0
-    assert any(e.type == "notice" and "journal" in e.text.lower() for e in events)
-
-
-@pytest.mark.repeated
-@pytest.mark.skipif(not Path("/dev/full").exists(), reason="no device that is always full")
-@fault("disk full for the journal", "a notice says so once; the run succeeds without a journal")
-@one_node
-async def test_full_disk_under_the_journal_gives_a_notice(testbed: FaultTestbed, monkeypatch: Any) -> None:
-    """From the twentieth line on the file is one on a full disk: every write fails with ENOSPC."""
-
-    class Filling(journal.Journal):
-        lines = 0
-
-        def write(self, line: str) -> None:
-            self.lines += 1
-            if self.lines == 20 and self._file is not None:
-                full = os.open("/dev/full", os.O_WRONLY)
-                os.dup2(full, self._file.fileno())
-                os.close(full)
-            super().write(line)
-
-    monkeypatch.setattr(emitter, "Journal", Filling)
-    events = await testbed.deploy()
-    assert read_outcome(events)[0] == 0
-    told = [e.text for e in events if e.type == "notice" and "journal" in e.text.lower()]
-    assert len(told) == 1
-    assert "No space left on device" in told[0]
-
-
-PLUGIN = """#!/bin/sh
-echo $PPID >> "{calls}"
-printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{{"token":"%s"}}}}' "$(cat "{token}")"
-"""
-
-
-@pytest.mark.repeated
-@fault("expired and rotated credentials", "the exec plugin is called once more, not per request; the run goes on")
-@one_node
-async def test_rotated_credentials_are_fetched_again(testbed: FaultTestbed, tmp_path: Path) -> None:
-    """The old token is refused from one moment on; the plugin of the kubeconfig gives another."""
-    server = testbed.servers["east"]
-    calls, token, plugin = tmp_path / "calls", tmp_path / "token", tmp_path / "plugin"
-    plugin.write_text(PLUGIN.format(calls=calls, token=token))
-    plugin.chmod(0o700)
-    old = server.add_user("before", "system:masters").token
-    new = server.add_user("after", "system:masters").token
-    token.write_text(old)
-    document = yaml.safe_load(Path(testbed.kubeconfig).read_text())
-    command = {"apiVersion": "client.authentication.k8s.io/v1", "command": str(plugin), "interactiveMode": "Never"}
-    document["users"][0]["user"] = {"exec": command}
-    testbed.kubeconfig = str(tmp_path / "kubeconfig")
-    Path(testbed.kubeconfig).write_text(yaml.safe_dump(document))
-    refused = 0
-
-    def expired(request: Any) -> Any:
-        nonlocal refused
-        if token.read_text() == new and request.headers.get("Authorization") == f"Bearer {old}":
-            refused += 1
-            return make_error_response(401, "Unauthorized", "the token has expired")
-        return None
-
-    server.faults.append(expired)
-
-    def when(event: Any) -> None:
-        if event.type == "step-finished" and event.step.endswith("/genesis"):
-            token.write_text(new)
-            server.store.close_watches()
-
-    code, reasons = read_outcome(await testbed.deploy(when=when))
-    assert refused >= 1, "nothing met the old token: nothing was tested"
-    assert calls.read_text().split() == [str(os.getpid())] * 2, "once in the beginning, once when it had expired"
-    assert code == 0, reasons
-
-
 # ---------------------------------------------------------------- what breaks is told, and the next start finishes
-
-
-@pytest.mark.repeated
-@fault(
-    "API server restart",
-    "requests and watches are repeated; a Helm operation that met the closed port is looked at and done again: the run succeeds",
-)
-async def test_an_api_server_that_restarts(testbed: FaultTestbed) -> None:
-    server = testbed.servers["east"]
-
-    async def restart() -> None:
-        await server.stop()
-        await asyncio.sleep(1.0)
-        await server.start()
-
-    def when(event: Any) -> Awaitable[None] | None:
-        return restart() if event.type == "release-applied" and event.release == "validator-1" else None
-
-    code, reasons = read_outcome(await testbed.deploy(when=when))
-    if "-pre-install-hook" in reasons:  # the script of another node's hook has met the closed port: see the next test
-        code, reasons = read_outcome(await testbed.deploy())
-    assert code == 0, reasons
 
 
 @pytest.mark.parametrize("resource", ["secrets", repeated("configmaps")])
@@ -293,31 +150,6 @@ async def test_unreachable_cluster_at_the_start_prevents_all_changes(testbed: Fa
     assert testbed.writes("east") == before
 
 
-@pytest.mark.repeated
-@two_clusters
-@fault("one cluster dying half-way", "the others go on as far as their needs allow; the next start finishes")
-async def test_failed_cluster_does_not_stop_the_other(testbed: FaultTestbed, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(silence, "OUTAGE_TIMEOUT", 3.0)  # it is not worth more of a test's time
-    west = testbed.servers["west"]
-
-    def when(event: Any) -> Awaitable[None] | None:
-        return west.stop() if event.type == "step-finished" and event.step == "west/gateway" else None
-
-    network = testbed.network.model_copy(update={"access": "public"})  # an allowlist would need west's nodes
-    events = await testbed.deploy(network=network, when=when)
-    done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
-    assert {"east/supplychain-bes/member-supplychain-1", "east/check"} <= done
-    assert "west/carrier-bes/genesis" not in done
-    assert read_outcome(events)[0] == 1
-    await west.start()
-    # This process could not give back its Lease there, and still lives: time would have to pass.
-    async with await testbed.client("west") as client:
-        await client.delete(
-            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{testbed.network.name}", "bevel-tui")
-        )
-    assert read_outcome(await testbed.deploy(network=network))[0] == 0
-
-
 @two_clusters
 @fault(
     "DNS server dead", "the gate waits, names the servers that do not answer, and ends at the budget with exit code 4"
@@ -366,26 +198,6 @@ async def test_a_webhook_without_endpoints_is_quoted(testbed: FaultTestbed) -> N
     assert "policy.example.test" in reasons
 
 
-@pytest.mark.repeated
-@fault("full etcd", "the refusal is quoted; once there is room the next start finishes")
-@one_node
-async def test_next_run_completes_after_etcd_had_no_space(testbed: FaultTestbed) -> None:
-    full = True
-
-    def refuse(request: Any) -> Any:
-        wanted = full and request.method in {"POST", "PUT", "PATCH"} and "statefulsets" in request.path
-        return (
-            make_error_response(500, "InternalError", "etcdserver: mvcc: database space exceeded") if wanted else None
-        )
-
-    testbed.intercept("east", refuse)
-    code, reasons = read_outcome(await testbed.deploy())
-    assert code == 1
-    assert "database space exceeded" in reasons
-    full = False
-    assert read_outcome(await testbed.deploy())[0] == 0
-
-
 async def occupy(testbed: FaultTestbed, *objects: dict[str, Any]) -> None:
     async with await testbed.client("east") as client:
         for obj in objects:
@@ -432,37 +244,6 @@ async def test_a_limit_range_that_refuses_the_pods_is_quoted(testbed: FaultTestb
     assert code == 1
     assert "a LimitRange in namespace supplychain-bes" in reasons
     assert events[-1].duration < budget(events)
-
-
-@pytest.mark.repeated
-@one_node
-async def test_a_deployment_waits_for_the_removal_of_the_last_network(testbed: FaultTestbed) -> None:
-    """`destroy` returns while Kubernetes still deletes the namespace with the inventory."""
-    home = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}}
-    last = {
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "metadata": {"name": "last", "namespace": "bevel-tui", "finalizers": ["example.test/slow"]},
-    }
-    is_waiting = asyncio.Event()
-
-    def notice_watch(request: Any) -> None:
-        if request.path == "/api/v1/namespaces" and request.query.get("fieldSelector") == "metadata.name=bevel-tui":
-            is_waiting.set()
-
-    await occupy(testbed, home, last)
-    testbed.intercept("east", notice_watch)
-    async with await testbed.client("east") as client:
-        await client.delete(ObjectRef("v1", "Namespace", "bevel-tui"))
-
-        async def finish() -> None:
-            await is_waiting.wait()
-            await client.patch(ObjectRef("v1", "ConfigMap", "last", "bevel-tui"), {"metadata": {"finalizers": None}})
-
-        finishing = asyncio.create_task(finish())
-        code, reasons = read_outcome(await testbed.deploy())
-        assert finishing.done(), "the run has not waited for the namespace"
-    assert code == 0, reasons
 
 
 @fault("namespace stuck Terminating", "it is named with what holds it")

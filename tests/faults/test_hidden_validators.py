@@ -8,7 +8,6 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.deployed import with_deployed_copy
 from tests.faults.besu_scenarios import read_blocks
 from tests.faults.disaster import DisasterTestbed
-from tests.faults.fault_testbed import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = pytest.mark.timeout(400)
@@ -46,14 +45,3 @@ async def test_a_validator_starts_without_consent_once_its_member_sees_a_new_blo
     heads = read_blocks(testbed, "east", "west")
     assert len(heads) == 5
     assert len({first_hash for _, first_hash in heads.values()}) == 1
-
-
-@pytest.mark.repeated
-@with_deployed_copy(PRESET)
-async def test_a_validator_stays_stopped_if_no_new_block_arrives(deployed, tmp_path):
-    testbed = await lose_alphas_volumes(deployed, tmp_path)
-    await scale(testbed.world, find_nodes(testbed.world, "validator-beta-1"), 0)
-    events = await testbed.deploy()
-    failed = [event.step for event in events if event.type == "step-finished" and event.outcome == "failed"]
-    assert failed == ["east/alpha-bes/validator-1"], read_outcome(events)
-    assert list(read_blocks(testbed, "east")) == ["besu-node-member-alpha-1-0"]

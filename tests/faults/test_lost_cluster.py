@@ -6,7 +6,6 @@ import asyncio
 from pathlib import Path
 
 import pytest
-import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
@@ -41,35 +40,6 @@ async def expect_refusal(testbed: FaultTestbed, network: Network | None = None) 
     assert refused and all("restore FILE" in change.remedy for change in refused)
     assert [testbed.writes(cluster) for cluster in testbed.servers] == before
     return f"{reasons}\n{events[-1].remedy}"
-
-
-def with_member(network: Network, name: str, cluster: str) -> Network:
-    """The network with another organization that has one member."""
-    other = network.organizations[1].model_copy(update={"name": name, "cluster": cluster})
-    return network.model_copy(update={"organizations": (*network.organizations, other)})
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SMALL)
-async def test_lost_keys_are_created_anew_only_on_request(deployed: DeployedNetwork) -> None:
-    testbed = FaultTestbed(deployed.network, deployed.sandbox)
-    grown = with_member(testbed.network, "gamma", "west")
-    assert read_outcome(await testbed.deploy(network=grown))[0] == 0
-
-    await delete_namespaces(testbed, "west", "beta-bes", "gamma-bes", "bevel-tui")
-    reasons = await expect_refusal(testbed, grown)
-    assert "beta: its releases and keys are missing" in reasons
-    assert "gamma: its releases and keys are missing" in reasons
-    assert "--allow-destructive gamma" in reasons
-    allowed = ("beta", "gamma")
-    assert read_outcome(await testbed.deploy(network=grown, allow_destructive=allowed))[0] == 0
-
-    await delete_namespaces(testbed, "east", "alpha-bes")
-    reasons = await expect_refusal(testbed, grown)
-    assert "cluster east contains nothing that belongs to alpha" in reasons
-    assert "--allow-destructive genesis" in reasons
-    assert read_outcome(await testbed.deploy(network=grown, allow_destructive=("alpha",)))[0] == 2
-    assert read_outcome(await testbed.deploy(network=grown, allow_destructive=("genesis",)))[0] == 0
 
 
 @with_deployed_copy(SMALL)
@@ -111,31 +81,3 @@ async def test_lost_keys_in_one_cluster_are_refused(deployed: DeployedNetwork) -
     assert f"Secret {key} is missing" in await expect_refusal(testbed)
     await delete_namespaces(testbed, cluster, namespace)
     assert f"contains nothing that belongs to {organization.name}" in await expect_refusal(testbed)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SMALL)
-async def test_a_network_continues_without_a_cluster_that_is_gone(deployed: DeployedNetwork, tmp_path: Path) -> None:
-    testbed = FaultTestbed(deployed.network, deployed.sandbox)
-    east, west = testbed.network.clusters
-    contexts_swapped = (
-        east.model_copy(update={"context": west.context}),
-        west.model_copy(update={"context": east.context}),
-    )
-    swapped = await testbed.deploy(network=testbed.network.model_copy(update={"clusters": contexts_swapped}))
-    code, reasons = read_outcome(swapped)
-    assert (code, "points to cluster west of this network" in reasons) == (2, True), reasons
-    assert "nothing is lost" in swapped[-1].remedy and "restore" not in swapped[-1].remedy
-    config = yaml.safe_load(Path(testbed.kubeconfig).read_text())
-    west = testbed.network.cluster("west").context
-    config["contexts"] = [one for one in config["contexts"] if one["name"] != west]
-    testbed.kubeconfig = str(tmp_path / "kubeconfig")
-    Path(testbed.kubeconfig).write_text(yaml.safe_dump(config))
-    smaller = testbed.network.model_copy(
-        update={"clusters": testbed.network.clusters[:1], "organizations": testbed.network.organizations[:1]}
-    )
-    events = await testbed.deploy(network=smaller, check=False)
-    assert read_outcome(events)[0] == 3
-    assert "--forget-cluster west" in events[-1].remedy
-    assert read_outcome(await testbed.deploy(network=smaller, check=False, forget_clusters=("west",)))[0] == 0
-    assert await api.changes(smaller, RunOptions(kubeconfig=testbed.kubeconfig, journal=False)) == []

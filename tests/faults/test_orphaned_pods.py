@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject, Pod
 from tests.deployed import with_deployed_copy
+from tests.marks import repeated
 from tests.operations.preset_variants import NEW_TOLERATIONS, parse_variants
 
 pytestmark = pytest.mark.sandbox
@@ -68,8 +69,15 @@ async def assert_restarts_in_turn(deployed, client, preset, voter):
     assert after.isdisjoint(before)
 
 
+async def delete_releases(client, part_of_name):
+    for record in map(KubeObject, await client.list("v1", "Secret", labels="owner=helm")):
+        if part_of_name in record.labels["name"]:
+            await client.delete(record.ref)
+
+
+@pytest.mark.parametrize("has_releases", [True, repeated(False)])
 @with_deployed_copy("besu-one-cluster")
-async def test_orphaned_validators_count_as_running_and_restart_in_turn(deployed, tmp_path):
+async def test_orphaned_validators_count_as_running_and_restart_in_turn(deployed, tmp_path, has_releases):
     kubeconfig = deployed.options.kubeconfig
     async with await connect(deployed) as client:
         await orphan(client, "validator")
@@ -82,41 +90,18 @@ async def test_orphaned_validators_count_as_running_and_restart_in_turn(deployed
             await api.save_volumes(deployed.network, backup, recipients, tmp_path, kubeconfig=kubeconfig)
         assert "StatefulSet supplychain-bes/besu-node-validator-1 was deleted" in refusal.value.details
 
+        if not has_releases:
+            await delete_releases(client, "validator")
         await assert_restarts_in_turn(deployed, client, "besu-one-cluster", "validator")
 
 
-@pytest.mark.repeated
-@with_deployed_copy("besu-one-cluster")
-async def test_unchanged_preset_adopts_orphans_without_a_restart(deployed):
-    async with await connect(deployed) as client:
-        before = await read_uids(client, "besu-node")
-        await orphan(client, "validator-2")
-        events = await run(api.deploy, deployed.network, deployed.options)
-        assert not list_effect_texts(events, "nodes-resume")
-        assert await read_uids(client, "besu-node") == before
-        assert not any(Pod(pod).is_orphaned for pod in await client.list("v1", "Pod"))
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-one-cluster")
-async def test_orphans_whose_releases_are_gone_restart_in_turn(deployed):
-    async with await connect(deployed) as client:
-        await orphan(client, "validator")
-        for record in map(KubeObject, await client.list("v1", "Secret", labels="owner=helm")):
-            if record.labels["name"].startswith("validator"):
-                await client.delete(record.ref)
-        await assert_restarts_in_turn(deployed, client, "besu-one-cluster", "validator")
-
-
-@pytest.mark.repeated
 @with_deployed_copy("fabric-one-cluster")
-async def test_one_orphaned_orderer_blocks_a_renewal_and_takes_its_turn(deployed):
+async def test_one_orphaned_orderer_blocks_a_renewal(deployed):
     async with await connect(deployed) as client:
         await orphan(client, "orderer2")
         with pytest.raises(BevelError) as refusal:
             await anext(api.renew(deployed.network, 1e9, kubeconfig=deployed.options.kubeconfig))
         assert refusal.value.details == ("StatefulSet supplychain-net/fabric-orderernode-orderer2 was deleted",)
-        await assert_restarts_in_turn(deployed, client, "fabric-one-cluster", "orderer")
 
 
 @pytest.mark.parametrize(

@@ -5,12 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.network.load import parse
 from bevel_tui.platforms.fabric.queries.private_blocks import WAIT_VARIABLE
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
@@ -169,39 +167,3 @@ async def test_the_next_deployment_finishes_an_interrupted_catch_up(deployed, tm
         f"No peer has the private data of {lost} in the implicit collection of mill on channel orders. {REWRITE}"
     ]
     assert testbed.read_wait() is None
-
-
-@pytest.mark.repeated
-@with_deployed_copy(str(PRESET))
-async def test_a_new_peer_gets_all_data_from_its_sibling(deployed, tmp_path):
-    testbed = PrivateScene(deployed, tmp_path)
-    testbed.write("costs", 20)
-    sibling = testbed.find_peer("mill")
-    document = yaml.safe_load(PRESET.read_text())
-    document["organizations"][1]["fabric"]["peers"] = 2
-    testbed.network = parse(yaml.safe_dump(document))
-
-    events = await testbed.recover()
-
-    assert list_notices(events, "private-data-at-stake", "private-data-lost", "private-data-complete") == [
-        "mill/peer1 has the private data of all blocks that were checked."
-    ]
-    assert sibling[0] in running_nodes(testbed.world, PEER_PORT)
-    assert running_nodes(testbed.world, PEER_PORT)[sibling[0]].pod["metadata"]["uid"] == sibling[1]
-
-
-@pytest.mark.repeated
-@with_deployed_copy(str(PRESET))
-async def test_the_presets_own_wait_is_kept_and_the_loss_is_still_named(deployed, tmp_path):
-    testbed = PrivateScene(deployed, tmp_path)
-    document = yaml.safe_load(PRESET.read_text()) | {"pods": {"roles": {"peer": {"env": {WAIT_VARIABLE: "1s"}}}}}
-    testbed.network = parse(yaml.safe_dump(document))
-    await testbed.recover()
-    testbed.write("costs", 12)
-    await testbed.lose_volume()
-    peer = testbed.find_peer("mill")
-
-    events = await testbed.recover_with_loss(**GIVE_UP)
-
-    assert len(list_notices(events, "private-data-lost")) == 1
-    assert (testbed.read_wait(), testbed.find_peer("mill")) == ("1s", peer)

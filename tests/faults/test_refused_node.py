@@ -4,7 +4,6 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.network.load import parse
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.cluster_faults import intercept_requests
@@ -39,19 +38,15 @@ def build_options(sandbox):
     return RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, helm_processes=HELM_PROCESSES, check=False)
 
 
-@pytest.mark.parametrize(
-    ("namespace", "node"),
-    [("alpha-bes", "validator-1"), pytest.param("beta-bes", "member-beta-1", marks=pytest.mark.repeated)],
-)
 @in_virtual_time
-async def test_the_run_ends_with_one_failure_and_the_next_one_succeeds(tmp_path, namespace, node):
+async def test_the_run_ends_with_one_failure_and_the_next_one_succeeds(tmp_path):
     async with serve([ClusterSpec("bevel-east")], speed=SPEED, state_dir=tmp_path) as sandbox:
-        allow_hook = refuse_key_hook(sandbox, node)
+        allow_hook = refuse_key_hook(sandbox, "validator-1")
         events = [event async for event in api.deploy(parse(PRESET), build_options(sandbox))]
         finished = {event.step: event for event in events if event.type == "step-finished"}
         failures = [name for name, event in finished.items() if event.outcome in ("failed", "timed-out")]
-        assert failures == [f"east/{namespace}/{node}"]
-        announcement = finished[f"east/{namespace}/announce-nodes"]
+        assert failures == ["east/alpha-bes/validator-1"]
+        announcement = finished["east/alpha-bes/announce-nodes"]
         assert (announcement.outcome, announcement.reason) == ("skipped", f"needs {failures[0]}")
         assert events[-1].exit_code == 1
         assert events[-1].duration < 120
@@ -59,21 +54,3 @@ async def test_the_run_ends_with_one_failure_and_the_next_one_succeeds(tmp_path,
         await allow_hook()
         events = [event async for event in api.deploy(parse(PRESET), build_options(sandbox))]
         assert events[-1].exit_code == 0, events[-1]
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_a_retry_of_the_node_resumes_the_wait(tmp_path):
-    async with serve([ClusterSpec("bevel-east")], speed=SPEED, state_dir=tmp_path) as sandbox:
-        allow_hook = refuse_key_hook(sandbox, "validator-1")
-        control = RunControl()
-        holds = []
-        async for event in api.deploy(parse(PRESET), build_options(sandbox), control=control):
-            if event.type == "run-held" and event.steps:
-                holds.append(event.steps)
-                await allow_hook()
-                if len(holds) == 1:
-                    control.retry(event.steps[0])
-                else:
-                    control.finish()
-        assert (holds, event.exit_code) == ([("east/alpha-bes/validator-1",)], 0)

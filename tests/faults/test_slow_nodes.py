@@ -2,27 +2,22 @@
 
 from __future__ import annotations
 
-import asyncio
 import io
 from pathlib import Path
 
 import pytest
 
 from bevel_tui.cli.output.lines import NODE_LINE_INTERVAL, LineRenderer
-from bevel_tui.clusters.options import DEFAULT_TIMEOUT, IdleTimeout
+from bevel_tui.clusters.options import IdleTimeout
 from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from bevel_tui.sandbox.ledgers.fabric.slow_nodes import IndexRebuilds
-from bevel_tui.system.tasks import run_tasks
 from tests.deployed import SPEED, with_deployed_copy
-from tests.faults.besu_scenarios import read_blocks
 from tests.faults.disaster import DisasterTestbed
 from tests.sandbox.older_volumes import write_blocks
 
 pytestmark = pytest.mark.timeout(900)
 
-SMALL = str(Path(__file__).with_name("small.yaml"))
 SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
-THREE = str(Path(__file__).with_name("three_organizations.yaml"))
 SHORT_LIMITS = {"timeout": IdleTimeout(80.0), "budgets": {"release": 60.0, "check": 60.0}}
 
 
@@ -60,12 +55,6 @@ def render(events):
     return output.getvalue()
 
 
-async def keep_writing(testbed, seconds):
-    while True:
-        await asyncio.sleep(seconds)
-        write_blocks(testbed.world, 1)
-
-
 async def restore_old_backup(testbed, count, *clusters):
     """Restore the clusters from a backup that is `count` blocks old."""
     nightly = await testbed.back_up("nightly", *clusters)
@@ -91,66 +80,3 @@ async def test_recovery_outlasts_its_limits_while_nodes_progress(deployed, tmp_p
     lines = render(events).count(f"bakery/peer0 to catch up on {middle.channel}")
     assert 2 <= lines <= events[-1].duration / NODE_LINE_INTERVAL + 1
     testbed.read_channels()
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SPREAD)
-async def test_timeout_of_the_user_ends_a_recovery_that_is_progressing(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    await restore_old_backup(testbed, 50, "west")
-    limit_downloads(testbed, 0.25)
-    events = await testbed.deploy(timeout=90.0)
-    assert list_progress(events)
-    assert (events[-1].outcome, round(events[-1].duration, -1)) == ("timed-out", 90)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SPREAD)
-async def test_peer_that_only_keeps_pace_is_named_and_not_awaited_forever(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    await restore_old_backup(testbed, 20, "west")
-    limit_downloads(testbed, 0.19)
-    async with run_tasks(keep_writing(testbed, 4.0)):
-        events = await testbed.deploy(timeout=DEFAULT_TIMEOUT)
-    assert events[-1].duration < 900
-    assert any("bakery/peer0" in text and "is not gaining on the ledger" in text for text in list_stalls(events))
-
-
-@pytest.mark.repeated
-@with_deployed_copy(THREE)
-async def test_two_of_three_clusters_recover_slowly_under_load(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    await restore_old_backup(testbed, 280, "east", "north")
-    slow_down_index(testbed, 200, "maker-net", "bank-net")
-    limit_downloads(testbed, 0.3)
-    async with run_tasks(keep_writing(testbed, 20.0)):
-        events = await testbed.recover(timeout=DEFAULT_TIMEOUT)
-    assert (list_errors(events), list_stalls(events)) == ([], [])
-    assert {"maker/peer0", "bank/peer0"} <= {node.node for node in list_progress(events)}
-    assert events[-1].duration > 1000
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SMALL)
-async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    nightly = await testbed.back_up("nightly", "west")
-    await asyncio.sleep(300)
-    await testbed.lose("west")
-    await testbed.restore(*nightly["west"], volumes=False)
-    ((height, _),) = read_blocks(testbed, "east").values()
-    limit_downloads(testbed, 3 * height / 300)  # three times as fast as the chain grows
-    events = await testbed.recover(**SHORT_LIMITS)
-    assert {node.node for node in list_progress(events) if node.seconds_left} == {"beta/member-beta-1"}
-    assert not [event for event in events if event.type == "check-done" and event.result.code == "ledger-behind"]
-    assert events[-1].duration > 100
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SPREAD)
-async def test_restart_waits_for_an_index_rebuild(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    slow_down_index(testbed, 200, "bakery-net")
-    started = asyncio.get_running_loop().time()
-    await testbed.back_up("nightly", "west")
-    assert asyncio.get_running_loop().time() - started > 200

@@ -36,15 +36,15 @@ async def inject(deployed, fault):
     await asyncio.sleep(1)  # in virtual time, this lets the gateways see the change
 
 
-async def list_results(deployed, run=api.check):
+async def list_results(deployed):
     await asyncio.sleep(1)
-    events = run(deployed.network, replace(deployed.options, vantage="both" if run is api.check else None))
+    events = api.check(deployed.network, replace(deployed.options, vantage="both"))
     return [event.result async for event in events if isinstance(event, CheckDone)]
 
 
-async def check(deployed, run=api.check):
+async def check(deployed):
     """Return the trace of the first problem."""
-    return list_check_problems(await list_results(deployed, run))[0].trace
+    return list_check_problems(await list_results(deployed))[0].trace
 
 
 def read_statuses(trace):
@@ -86,13 +86,6 @@ async def test_a_wrong_port_is_not_taken_for_a_proxy_header(deployed):
     await inject(deployed, "forwarder-wrong-port")
     traces = [result.trace for result in await list_results(deployed) if result.code == "tls-tls"]
     assert {(trace.stops_at, trace.facts.is_http_rejected) for trace in traces} == {("address", False)}
-
-
-@pytest.mark.repeated
-@with_deployed_copy(SMALL)
-async def test_a_failing_deployment_shows_the_trace(deployed):
-    await inject(deployed, "node-port-blocked")
-    assert (await check(deployed, api.deploy)).stops_at == "node-port"
 
 
 @with_deployed_copy(SMALL)

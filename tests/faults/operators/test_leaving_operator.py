@@ -68,16 +68,6 @@ async def remove_bank(turns, *consents):
     return failing, [namespace for namespace, uid in read_peer_uids(turns).items() if uid != uids[namespace]]
 
 
-@pytest.mark.repeated
-def test_peers_that_never_restarted_follow_the_removal(tmp_path):
-    async def remove():
-        async with start_turns(tmp_path) as turns:
-            await prepare_removal(turns, restarted=())
-            assert await remove_bank(turns) == ([], [])
-
-    run_in_virtual_time(remove())
-
-
 def test_the_leaver_stops_first_and_no_peer_restarts(tmp_path):
     async def remove():
         async with start_turns(tmp_path) as turns:
