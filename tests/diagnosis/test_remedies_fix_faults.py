@@ -1,15 +1,9 @@
-"""Commands that findings propose end the fault: each is typed into a shell beside a deployed network."""
+"""Each proposed command that acts has a fault in `broken_networks.py`, where `benchmarks/diagnosis_quality.py` types it."""
 
 from __future__ import annotations
 
-from pathlib import Path
-
-import pytest
-
-from tests.diagnosis.broken_networks import MANUAL_FAULTS, inject_and_repair, sandbox
+from tests.diagnosis.broken_networks import MANUAL_FAULTS
 from tests.diagnosis.known_findings import list_known_findings, shares_findings
-
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1500)]
 
 #: the code whose command ends each fault
 TYPED = {
@@ -68,28 +62,6 @@ NOT_TYPED = {
     "LEDGER-DATA",  # tests/sequences/test_known_damage.py acknowledges the loss
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
-#: two networks share the work, by their defaults
-HALVES = {2024: MANUAL_FAULTS[: len(MANUAL_FAULTS) // 2], 2026: MANUAL_FAULTS[len(MANUAL_FAULTS) // 2 :]}
-
-
-@pytest.mark.repeated
-async def test_a_rollout_of_everything_is_no_problem(tmp_path: Path) -> None:
-    async with sandbox(tmp_path, 2026) as person:
-        said = await person.run("k rollout restart statefulset; kubectl -n carrier-net rollout restart statefulset")
-        assert said.count("restarted") == 7, said
-        for _ in range(5):
-            assert [(finding.code, finding.cause) for finding in (await person.look()).findings] == []
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("defaults", HALVES)
-async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path: Path) -> None:
-    async with sandbox(tmp_path, defaults) as person:
-        played = {fault.name: await inject_and_repair(fault, person, compare=False) for fault in HALVES[defaults]}
-    assert {name: (one.grade, one.left) for name, one in played.items()} == dict.fromkeys(played, ("exact", ()))
-    assert {name: one.first and one.first.code for name, one in played.items()} == {
-        name: TYPED[name] for name in played
-    }
 
 
 @shares_findings

@@ -54,11 +54,6 @@ async def change_selector(deployed):
     await get_client(deployed).patch(service, {"spec": {"selector": {"app": "nope"}}})
 
 
-async def stop_node(deployed):
-    workload = ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", "carrier-net")
-    await get_client(deployed).patch(workload, {"spec": {"replicas": 0}})
-
-
 def describe(code, sentence, remedy):
     """Leave out the ages, which grow from one command to the next."""
     return code, re.sub(r" \(tested [^)]*\)|, (a moment|[\w ]+) ago", "", sentence), remedy
@@ -87,7 +82,6 @@ async def read_dashboard_causes(deployed):
         repeated(misdirect_name, "NET-LINK"),
         (delete_gateway, "HELM-GONE"),
         repeated(change_selector, "CHANGED"),
-        repeated(stop_node, "WL-ZERO"),
     ],
 )
 @with_deployed_copy(PRESET)

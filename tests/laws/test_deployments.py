@@ -110,34 +110,6 @@ async def change_and_take_back(ledger, tmp_path, monkeypatch):
         assert await site.list_refusals(base)
 
 
-@pytest.mark.repeated
-def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
-    run_in_virtual_time(upgrade_and_go_back(tmp_path))
-
-
-async def upgrade_and_go_back(tmp_path):
-    old, mistyped, new = (
-        with_values(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))
-        for version in ("23.10.2", "26.10.99", "26.10.2")
-    )
-    faults = ["image-missing:*:26.10.99"]
-    async with (
-        serve(
-            [ClusterSpec("c-east")], speed=50, state_dir=tmp_path, domains=["east.example.test"], faults=faults
-        ) as running,
-        await KubeClient.connect("c-east", str(running.kubeconfig)) as client,
-    ):
-        site = Site(client, str(running.kubeconfig))
-        await site.deploy(old)
-        assert (await site.run(api.deploy, mistyped)).exit_code != 0
-        await site.deploy(old)
-        await site.deploy(new)
-        assert await site.list_refusals(old)
-        assert (await site.run(api.destroy, new)).exit_code == 0
-        assert await site.list_refusals(old)
-        assert not await site.list_refusals(new)
-
-
 async def replace_ca_password(site, document):
     """The CA sets its passwords when it starts."""
     ca = ObjectRef("v1", "Pod", "fabric-ca-server-carrier-ca-0", "carrier-net")

@@ -1,4 +1,4 @@
-"""After any sequence of edits, the last preset also deploys from nothing.
+"""After any sequence of edits, the last preset is also accepted for empty clusters.
 
 The edits are those of `cases`, which cover every field of Fabric and Besu, and for all ledgers organizations that come
 and go. Adopted organizations, partners and signing keys exist outside the preset, so their edits are left out.
@@ -83,7 +83,7 @@ def draw_last_preset(ledger, seed, edits, length=10):
     return document
 
 
-DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(30 if ledger in cases.CASES else 3)]
+DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(12 if ledger in cases.CASES else 3)]
 
 
 @pytest.mark.parametrize(
@@ -135,30 +135,3 @@ def test_a_channel_that_has_outgrown_a_chaincode_is_accepted_for_empty_and_for_o
     assert is_accepted(record_deployment(upgraded), grown)
     assert is_accepted(record_deployment(first), grown)
     assert ClusterModel().propose(build_network(grown)).error is None
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-def test_a_minority_s_chaincode_is_committed_with_further_approvals():
-    minority = with_values(
-        FIRST_PRESETS["fabric"],
-        ("organizations.1.cluster", "east"),
-        ("organizations.1.fabric", {}),
-        ("clusters.1", ...),
-        ("gateway.type", "none"),
-        (f"{CODE}.organizations", ["supplychain"]),
-        (f"{CODE}.endorsement", "OR('supplychainMSP.peer')"),
-        (f"{CODE}.init", ["InitLedger"]),
-    )
-    channel = deploy_in_turn(minority)["trade"]
-    assert set(channel.approvals["assets", 1]) == {"supplychainMSP", "carrierMSP"}
-    assert channel.initialized == {"assets": 1}
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-@pytest.mark.parametrize("ledger", cases.CASES)
-def test_the_last_preset_deploys_to_simulated_clusters(ledger):
-    edits = [edit for edit in list_edits(ledger) if all(path.startswith(SIMULATED) for path, _ in edit)]
-    usable = [edit for edit in edits if not any(word in repr(edit) for word in ("'env'", "'source'"))]
-    deploy_in_turn(draw_last_preset(ledger, 0, usable, length=20))

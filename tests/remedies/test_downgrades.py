@@ -5,8 +5,6 @@ import base64
 import gzip
 import json
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.api.repairs import list_repairs
 from bevel_tui.plan.observed.release_records import unpacked
@@ -94,7 +92,6 @@ async def fail_revision(user, revision, description):
     await user.site.client.patch(ref, {"metadata": {"labels": {"status": "failed"}}, "data": {"release": packed}})
 
 
-@pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
 async def test_a_helm_upgrade_is_not_undone_after_its_newer_version_has_run(deployed):
     user = User(deployed, "bevel-east", "supplychain-bes")

@@ -81,30 +81,22 @@ def test_every_case_belongs_to_a_fault():
     assert (CASES.keys() | ALWAYS) - BY_NAME.keys() == set()
 
 
-def list_cases():
-    cases = []
-    for name in BY_NAME:
-        marks = [mark_deployed_copy(RemedyCase(**CASES.get(name, {})).network)]
-        if name not in ALWAYS:
-            marks.append(pytest.mark.repeated)
-        cases.append(pytest.param(name, marks=marks))
-    return cases
+def mark_case(name, *, is_in_dashboard):
+    marks = [mark_deployed_copy(RemedyCase(**CASES.get(name, {})).network)]
+    if is_in_dashboard or name not in ALWAYS:
+        marks.append(pytest.mark.repeated)
+    return pytest.param(name, is_in_dashboard, id=f"{name}-in-dashboard" if is_in_dashboard else name, marks=marks)
 
 
 @pytest.mark.sandbox
-@pytest.mark.parametrize("name", list_cases())
-def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
-    run_case(name, tmp_path, monkeypatch, is_in_dashboard=False)
-
-
-@pytest.mark.sandbox
-@pytest.mark.repeated
-@pytest.mark.parametrize("name", [case for case in list_cases() if case.values[0] in DASHBOARD_REPAIRS])
-def test_the_dashboards_repair_ends_at_healthy(name, tmp_path, monkeypatch):
-    run_case(name, tmp_path, monkeypatch, is_in_dashboard=True)
-
-
-def run_case(name, tmp_path, monkeypatch, *, is_in_dashboard):
+@pytest.mark.parametrize(
+    ("name", "is_in_dashboard"),
+    [
+        *(mark_case(name, is_in_dashboard=False) for name in BY_NAME),
+        *(mark_case(name, is_in_dashboard=True) for name in BY_NAME if name in DASHBOARD_REPAIRS),
+    ],
+)
+def test_following_the_remedy_ends_at_healthy(name, is_in_dashboard, tmp_path, monkeypatch):
     assert name in CASES, f"Add the remedy for {name} to cases.toml."
     monkeypatch.chdir(tmp_path)
     (tmp_path / "tls.crt").write_bytes(NEW_CERTIFICATE)

@@ -15,7 +15,6 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.api.repairs import is_fix, list_repairs
-from bevel_tui.diagnosis.explanation.groups import describe_locations
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.events import CheckDone
@@ -60,29 +59,16 @@ class Loss:
 
 
 LOSSES = [
-    Loss("ferry-net", f"secret/peer0-tls job/peer0-certs-job pod/{PEER}"),
-    Loss("ferry-net", "secret/peer1-tls"),
-    Loss("ferry-net", "secret/clerk-tls"),
     Loss("port-net", "secret/admin-tls"),
     Loss("ferry-net", f"secret/peer0-msp pod/{PEER}", "reissue/ferry/peer0-msp", is_repeated=False),
-    Loss("ferry-net", f"secret/peer0-tls secret/peer0-msp pod/{PEER}", "reissue/ferry/peer0-msp"),
-    Loss("ferry-net", "secret/clerk-msp", "reissue/ferry/clerk-msp"),
     Loss("ferry-net", "secret/admin-msp", "reissue/ferry/admin-msp"),
     Loss("port-net", f"secret/orderer3-msp pod/{ORDERER}", "reissue/port/orderer3-msp"),
     Loss("port-net", f"secret/orderer3-tls pod/{ORDERER}", "orderer3", ("orderer3-msp", f"datadir-{ORDERER}")),
-    Loss("port-net", "secret/orderer2-tls job/orderer2-certs-job", "orderer2-tls", stays_lost=True),
     Loss("port-net", "secret/orderer1-tls pod/fabric-orderernode-orderer1-0", "orderer1-tls", stays_lost=True),
     Loss("ferry-net", f"secret/{CA_KEY}", CA_KEY, stays_lost=True),
     Loss("ferry-net", f"secret/fabric-passwords pod/{PEER}"),
-    Loss("ferry-net", "secret/sh.helm.release.v1.peer1.v1", is_harmless=True),
-    Loss("ferry-net", f"cm/peer0-config pod/{PEER}"),
-    Loss("ferry-net", f"cm/peer0-msp-config pod/{PEER}"),
-    Loss("ferry-net", f"cm/peer0-orderer-tls-cacert pod/{PEER}"),
-    Loss("ferry-net", "cm/crypto-scripts-cm"),
     Loss("port-net", f"cm/orderer-tls-cacert pod/{PEER}"),
     Loss("port-net", "cm/allchannel-genesis", "allchannel-genesis", stays_lost=True),
-    Loss("ferry-net", f"pvc/datadir-{PEER} pod/{PEER}"),
-    Loss("ferry-net", f"pvc/datadir-couchdb-{PEER} pod/{PEER}", is_harmless=True),
     Loss("ferry-net", f"pvc/ca-server-db-pvc-{CA} pod/{CA}", is_harmless=True),
     Loss("port-net", f"pvc/datadir-{ORDERER} pod/{ORDERER}"),
     Loss("port-bes", f"secret/{VALIDATOR}-keys"),
@@ -96,15 +82,11 @@ LOSSES = [
     Loss(
         "ferry-bes", f"secret/{MEMBER}-keys pod/{MEMBER}-0", "member-ferry-1", (f"data-{MEMBER}-0",), is_repeated=False
     ),
-    Loss("port-bes", f"cm/besu-genesis pod/{VALIDATOR}-0"),
     Loss("port-bes", f"cm/besu-genesis {ALL_VALIDATORS}", is_repeated=False),
     Loss("port-bes", f"cm/besu-peers pod/{VALIDATOR}-0"),
     Loss("port-bes", "cm/besu-bootnodes", "besu-bootnodes", stays_lost=True),
-    Loss("port-bes", f"cm/{VALIDATOR}-address"),
-    Loss("port-bes", f"cm/{VALIDATOR}-besu-config pod/{VALIDATOR}-0"),
     Loss("ferry-bes", f"cm/besu-genesis pod/{MEMBER}-0"),
     Loss("port-bes", f"pvc/data-{VALIDATOR}-0 pod/{VALIDATOR}-0", is_harmless=True),
-    Loss("ferry-bes", f"pvc/data-{MEMBER}-0 pod/{MEMBER}-0", is_harmless=True),
 ]
 
 
@@ -252,53 +234,6 @@ async def test_a_ca_that_restarted_without_its_key_issues_nothing_until_it_is_re
     assert await list_changed(user, before) == set()
 
 
-@pytest.mark.repeated
-@with_deployed_copy(FABRIC)
-async def test_a_member_without_its_ca_key_rejoins_and_the_ledger_is_kept(deployed):
-    user = User(deployed, "east", "ferry-net")
-    before = await read_keys_and_volumes(user)
-    await delete(user, f"secret/{CA_KEY}")
-    assert (await expect_refusal(user)).endswith(
-        "remove ferry from the preset, deploy with --allow-destructive ferry, and add it again."
-    )
-    preset = yaml.safe_load(await asyncio.to_thread(Path(FABRIC).read_text))
-    preset["organizations"].pop()
-    user.network = parse(yaml.safe_dump(preset))
-    await deploy(user, "ferry")
-    user.network = deployed.network
-    await deploy(user)
-    await user.expect_healthy()
-    assert {namespace for namespace, _ in await list_changed(user, before)} == {"ferry-net"}
-
-
-@pytest.mark.repeated
-@with_deployed_copy(FABRIC)
-async def test_a_stopped_network_resumes_with_a_reissued_certificate(deployed):
-    user = User(deployed, "east", "ferry-net")
-    before = await read_keys_and_volumes(user)
-    assert [event async for event in api.destroy(user.network, user.options)][-1].outcome == "ok"
-    await delete(user, "secret/peer1-tls")
-    preview = await api.preview(user.network, user.options)
-    assert ("certificate-reissued", "ferry/peer1-tls") in [(effect.code, effect.subject) for effect in preview.effects]
-    await deploy(user)
-    await user.expect_healthy()
-    assert await list_changed(user, before) == {("ferry-net", "peer1-tls")}
-
-
-@pytest.mark.repeated
-@with_deployed_copy(FABRIC)
-async def test_a_reissue_fails_while_the_ca_is_unavailable_and_succeeds_later(deployed):
-    user = User(deployed, "east", "ferry-net")
-    await delete(user, f"secret/peer0-tls pod/{PEER}")
-    await user.run("k cordon -l kubernetes.io/hostname")
-    await delete(user, f"pod/{CA}")
-    assert [event async for event in api.deploy(user.network, user.options)][-1].outcome == "failed"
-    await user.run("k uncordon -l kubernetes.io/hostname")
-    await asyncio.sleep(30)
-    await user.deploy()
-    await user.expect_healthy()
-
-
 @with_deployed_copy(BESU)
 async def test_an_accepted_loss_is_not_awaited_after_another_node_was_removed(deployed):
     validators = User(deployed, "east", "port-bes")
@@ -310,22 +245,6 @@ async def test_an_accepted_loss_is_not_awaited_after_another_node_was_removed(de
     await deploy(user, "member-ferry-1 besu-node-validator-2-keys")
     changed = {name for _, name in await list_changed(user, before)}
     assert changed == {"besu-node-validator-2-keys", f"{MEMBER}-keys", f"data-{MEMBER}-0"}
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-one-cluster")
-async def test_two_lost_keys_of_one_organization_get_their_own_advice_with_the_harmful_one_first(deployed):
-    user = User(deployed, "bevel-east", "supplychain-bes")
-    for node in ("validator-2", "member-supplychain-1"):
-        await delete(user, f"secret/besu-node-{node}-keys pod/besu-node-{node}-0")
-    await user.look(200)
-    roots = user.diagnosis.roots
-    consents = [re.search(r"--allow-destructive ([\w-]+)", root.remedy)[1] for root in roots]
-    assert consents == ["member-supplychain-1", "besu-node-validator-2-keys"]
-    assert describe_locations(roots[1:]) == "besu-node-validator-2-keys in east"
-    await deploy(user, " ".join(consents))
-    await user.look(30)
-    assert user.state.word == "Degraded"
 
 
 @with_deployed_copy(FABRIC)

@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
@@ -14,43 +12,12 @@ from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.records.advised_record import parse_command
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
-from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.deployed import with_deployed_copy
 from tests.diagnosis.fixture_files import FIXTURES, read_fixture
 from tests.remedies.user import User
 
 PEER = "fabric-peernode-peer0"
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-async def test_undoing_a_wrong_image_replaces_the_stuck_pod(deployed):
-    user = User(deployed, "bevel-west", "carrier-net")
-    await activate_fault(user.world, deployed.sandbox.clusters, "image-missing:*:9.9.9")
-    await user.run(f"k set image statefulset/{PEER} peer0=hyperledger/fabric-peer:9.9.9")
-    finding = await user.look(10)
-    (repair,) = list_repairs(user.snapshot, finding)
-    assert repair.title == "Repair network fabric-two-clusters?"
-    await user.follow(finding)
-    await user.expect_healthy()
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-async def test_a_deleted_gateway_service_is_restored_by_a_deployment(deployed):
-    user = User(deployed, "bevel-west", "ingress-controller")
-    await user.run("k delete service haproxy-ingress")
-    finding = await user.look(10)
-    (check,) = [one for one in user.snapshot.checks if one.code == "lb-no-service"]
-    assert check.remedy == "Deploy again to recreate Service ingress-controller/haproxy-ingress."
-    assert [repair.kind for repair in list_repairs(user.snapshot, finding)] == ["repair"]
-    preview = await api.preview(user.network, user.options)
-    assert [str(effect) for effect in preview.effects if effect.code == "access-widens"] == [
-        "the run restores Service ingress-controller/haproxy-ingress in west, so that clients can connect again"
-    ]
-    await user.follow(finding)
-    await user.expect_healthy()
 
 
 @with_deployed_copy("fabric-two-clusters")

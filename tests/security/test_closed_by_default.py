@@ -15,12 +15,11 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.network import shipped
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.deployed import HELM_PROCESSES, SPEED, with_deployed_copy
-from tests.marks import repeat_except, repeated
+from tests.marks import repeated
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -31,7 +30,6 @@ PUBLIC_LINE = "access: public"
 SMALLEST = {
     "besu": ("haproxy", "besu: {validators: 1, members: 0}"),
     "quorum": ("haproxy", "quorum: {validators: 4, members: 0}"),
-    "fabric": ("haproxy", "fabric: {orderers: 1, peers: 1}"),
     "corda": ("ambassador", "corda: {notaries: 1, nodes: 0}"),
     "corda-enterprise": ("ambassador", "corda: {notaries: 1, nodes: 0}"),
     "indy": ("ambassador", "indy: {trustee: true, stewards: 4}"),
@@ -179,7 +177,14 @@ async def test_fabric_is_closed(deployed) -> None:
     assert await find_open_doors(deployed.network, deployed.options.kubeconfig) == []
 
 
-@pytest.mark.parametrize("name", repeat_except(shipped.names(), "corda-two-clusters", "indy-one-cluster"))
+@pytest.mark.parametrize(
+    "name",
+    [
+        "corda-two-clusters",
+        "indy-one-cluster",
+        *(repeated(f"{ledger}-two-clusters") for ledger in ("besu", "quorum", "corda-enterprise", "indy", "substrate")),
+    ],
+)
 def test_a_shipped_preset_is_closed_in_the_sandbox(name: str, tmp_path: Path) -> None:
     remedy, doors = deploy(api.load(name), tmp_path)
     assert doors == []
@@ -187,26 +192,27 @@ def test_a_shipped_preset_is_closed_in_the_sandbox(name: str, tmp_path: Path) ->
 
 
 @pytest.mark.parametrize(
-    ("ledger", "has_gateway"),
-    repeat_except([(ledger, has) for ledger in SMALLEST for has in (True, False)], ("corda", True), ("quorum", True)),
+    ("ledger", "has_gateway", "has_ranges"),
+    [
+        ("corda", True, False),
+        ("quorum", True, False),
+        *(repeated(ledger, True, False) for ledger in ("corda-enterprise", "indy", "substrate")),
+        *(repeated(ledger, False, False) for ledger in ("besu", "indy")),
+        *(repeated(ledger, True, True) for ledger in ("quorum", "indy")),
+    ],
 )
-def test_the_smallest_preset_is_closed_or_refused(ledger: str, has_gateway: bool, tmp_path: Path) -> None:
-    remedy, doors = deploy(write_smallest(ledger, has_gateway=has_gateway), tmp_path)
+def test_the_smallest_preset_is_closed_or_refused(
+    ledger: str, has_gateway: bool, has_ranges: bool, tmp_path: Path
+) -> None:
+    lines = RANGES_LINE.replace("CIDR, ...", "127.0.0.0/8") if has_ranges else ""
+    remedy, doors = deploy(write_smallest(ledger, has_gateway=has_gateway, lines=lines), tmp_path)
     assert doors == []
-    assert (RANGES_LINE in remedy) == (has_gateway and ledger in NEEDING_RANGES)
-    assert (PUBLIC_LINE in remedy) == (RANGES_LINE in remedy or ledger == "indy")
+    lacks_ranges = has_gateway and ledger in NEEDING_RANGES and not has_ranges
+    is_refused = lacks_ranges or (ledger == "indy" and not has_gateway)
+    assert (bool(remedy), PUBLIC_LINE in remedy, RANGES_LINE in remedy) == (is_refused, is_refused, lacks_ranges)
 
 
-@pytest.mark.repeated
-@pytest.mark.parametrize("ledger", NEEDING_RANGES)
-def test_the_line_that_a_preset_lacks_closes_it(ledger: str, tmp_path: Path) -> None:
-    line = RANGES_LINE.replace("CIDR, ...", "127.0.0.0/8")
-    assert deploy(write_smallest(ledger, has_gateway=True, lines=line), tmp_path) == ("", [])
-
-
-@pytest.mark.parametrize(
-    ("ledger", "ports"), [repeated("besu", {8545, 8546, 30303}), repeated("quorum", {8545, 30303})]
-)
-def test_the_doors_of_a_public_network_are_found(ledger: str, ports: set[int], tmp_path: Path) -> None:
-    _, doors = deploy(write_smallest(ledger, has_gateway=True, lines=PUBLIC_LINE), tmp_path)
-    assert {int(door.split()[-1]) for door in doors if door.startswith("route")} >= ports
+def test_the_doors_of_a_public_network_are_found(tmp_path: Path) -> None:
+    """Without this, the other tests would also pass if `find_open_doors` were blind."""
+    _, doors = deploy(write_smallest("besu", has_gateway=True, lines=PUBLIC_LINE), tmp_path)
+    assert {int(door.split()[-1]) for door in doors if door.startswith("route")} >= {8545, 8546, 30303}

@@ -1,6 +1,6 @@
-"""10,000 malformed presets and kubeconfigs, the same ones every time: no traceback, one clear message each.
+"""Malformed kubeconfigs, the same ones every time: no traceback, one clear message each.
 
-`tests/network/test_fuzz.py` looks for new ones; this run is what is promised.
+`tests/network/test_fuzz.py` does the same for presets.
 """
 
 from __future__ import annotations
@@ -17,14 +17,10 @@ from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 
 from bevel_tui.clusters.kube import contexts, credentials
-from bevel_tui.network.load import parse
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import BevelError, ExitCode
 from tests.marks import repeated
 
-ROOT = Path(__file__).parents[2]
-PRESETS = [path.read_text() for path in sorted((ROOT / "presets").glob("*.yaml"))]
 SEED = 20_260_101
-PRESET_EXAMPLES, KUBECONFIG_EXAMPLES = 7_000, 3_000
 
 
 def examples(count: int) -> settings:
@@ -92,19 +88,6 @@ def clear(error: BevelError) -> None:
     assert "Traceback" not in error.message
 
 
-@pytest.mark.repeated
-@seed(SEED)
-@examples(PRESET_EXAMPLES)
-@given(spoiled(PRESETS))
-def test_presets(text: str | bytes) -> None:
-    try:
-        parse(text.decode("utf-8", "surrogateescape") if isinstance(text, bytes) else text)
-    except BevelError as error:
-        clear(error)
-        assert error.code in {Code.PRESET_SYNTAX, Code.PRESET_INVALID}
-        assert error.exit_code == ExitCode.USAGE
-
-
 def kubeconfig(user: dict[str, Any]) -> str:
     cluster = {"server": "https://127.0.0.1:1", "certificate-authority-data": base64.b64encode(b"no PEM").decode()}
     return yaml.safe_dump(
@@ -148,7 +131,7 @@ async def use(path: Path) -> None:
         await credentials.load_credentials(merged, context.name)
 
 
-@pytest.mark.parametrize("count", [500, repeated(KUBECONFIG_EXAMPLES)])
+@pytest.mark.parametrize("count", [500, repeated(3_000)])
 def test_kubeconfigs(tmp_path: Path, count: int) -> None:
     path = tmp_path / "kubeconfig"
     loop = asyncio.new_event_loop()
