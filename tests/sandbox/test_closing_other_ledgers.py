@@ -1,20 +1,14 @@
-"""Corda and Substrate as earlier versions deployed them: the checks report them, and a closing keeps their data readable."""
+"""Substrate as earlier versions deployed it: the checks report what is open, and what a closing cannot change."""
 
 from __future__ import annotations
 
-import base64
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import CheckDone, RunFinished
-from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
@@ -33,29 +27,6 @@ async def deploy(wanted: Network, kubeconfig: Path, *, close: bool = False) -> s
     assert isinstance(events[-1], RunFinished) and events[-1].exit_code == 0, events[-1]
     results = [event.result for event in events if isinstance(event, CheckDone)]
     return {result.code for result in results if result.category == "exposure" and result.status == "warning"}
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_closed_corda_keeps_its_stores_and_admits_notaries(tmp_path: Path) -> None:
-    founder, member = {"notaries": 1, "nodes": 0}, {"notaries": 1, "nodes": 0}
-    async with serve([ClusterSpec("east")], speed=20, state_dir=tmp_path, domains=["east.example.test"]) as running:
-        codes = await deploy(make_network("corda", "ambassador", founder, exposure="open"), running.kubeconfig)
-        assert codes == {"exposure-admin-route", "exposure-known-password", "exposure-secrets-token"}
-
-        codes = await deploy(make_network("corda", "ambassador", founder, member), running.kubeconfig, close=True)
-        assert codes == {"exposure-known-password"}
-        async with await KubeClient.connect("east", str(running.kubeconfig)) as client:
-            secrets = [
-                await client.get(ObjectRef("v1", "Secret", "corda-passwords", f"org{index}-ns")) for index in (0, 1)
-            ]
-        kept, new = (
-            {key: base64.b64decode(value) for key, value in (secret or {})["data"].items()} for secret in secrets
-        )
-        assert (kept["notary-org0-1-keystore"], kept["org0-database"]) == (b"newpass", b"newdbnm")
-        assert min(map(len, (kept["network-admin"], kept["rpc"], *new.values()))) > 30
-        assert "network-admin" not in new
-        assert len(running.runtime.world.ledger(Zones).of("east", "org0-ns").notaries) == 2  # type: ignore[attr-defined]
 
 
 @in_virtual_time

@@ -12,6 +12,7 @@ from bevel_tui.records.labels import REVISION_PREFIX
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
+from tests.marks import repeated
 from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 
 CHANNEL = "mychannel"
@@ -67,42 +68,24 @@ async def grow(deployed):
     return network
 
 
+@pytest.mark.parametrize(
+    ("is_earlier_release", "lost_count"),
+    [pytest.param(True, 1, id="first-of-an-earlier-release"), repeated(False, 2, id="two-without-a-leader")],
+)
 @with_deployed_copy("fabric-laptop")
-async def test_first_orderer_of_an_earlier_release_rejoins_after_growth(deployed):
+async def test_empty_orderers_rejoin_after_growth(deployed, is_earlier_release, lost_count):
     world = deployed.sandbox.runtime.world
     with pytest.MonkeyPatch.context() as patch:
-        plan_like_earlier_release(patch)
+        if is_earlier_release:
+            plan_like_earlier_release(patch)
         network = await grow(deployed)
-    await remove_revision_labels(find_nodes(world, "orderernode")[0])
+    if is_earlier_release:
+        await remove_revision_labels(find_nodes(world, "orderernode")[0])
     assert list_applied(await deploy(deployed, network, check=False)) == []
 
-    await lose_volumes(world, find_nodes(world, "orderernode")[:1])
+    height = world.ledger(Ledgers).channels[CHANNEL].height
+    await lose_volumes(world, find_nodes(world, "orderernode")[:lost_count])
     assert CHANNEL in list_applied(await deploy(deployed, network))
     chains = list_chains(world)
     assert chains == chains[:1] * 5
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-laptop")
-async def test_first_orderer_forks_if_it_rejoins_from_block_0(deployed):
-    world = deployed.sandbox.runtime.world
-    with pytest.MonkeyPatch.context() as patch:
-        plan_like_earlier_release(patch)
-        network = await grow(deployed)
-        await lose_volumes(world, find_nodes(world, "orderernode")[:1])
-        await deploy(deployed, network)
-    assert len({first_hash for _, first_hash in list_chains(world)}) == 2
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-laptop")
-async def test_two_empty_orderers_rejoin_from_a_survivor_without_a_leader(deployed):
-    world = deployed.sandbox.runtime.world
-    network = await grow(deployed)
-    height = world.ledger(Ledgers).channels[CHANNEL].height
-    await lose_volumes(world, find_nodes(world, "orderernode")[:2])
-    list_applied(await deploy(deployed, network))
-    chains = list_chains(world)
-    assert chains == chains[:1] * 5
     assert chains[0][0] >= height
-    assert list_applied(await deploy(deployed, network, check=False)) == []

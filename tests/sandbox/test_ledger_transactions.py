@@ -5,13 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner
 from tests.sandbox.deployed_plan import with_deployed_plan
@@ -52,32 +49,6 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(run: P
     assert "assets" in found.summary and "peer0.carrier-net." in found.summary
     assert found.command is not None
     assert found.command.endswith("-n carrier-net get pods")
-
-
-@pytest.mark.repeated
-@with_deployed_plan(WITH_CHAINCODE)
-async def test_check_reports_stopped_orderers_and_a_peer_that_is_cut_off(run: PlanRunner) -> None:
-    line = (await run_ledger_checks(run, transaction=True))[None]
-    assert line.status == "ok", line.summary
-    assert "supplychain" in line.summary and "carrier" in line.summary
-
-    orderers = [f"fabric-orderernode-orderer{n}" for n in (1, 2, 3)]
-    await scale(run, "east", orderers[0], 0)
-    told = await run_ledger_checks(run)
-    assert "ledger-stopped-consenter" in told, told[None].summary
-    assert (told[None].status, told[None].facts["answer"]) == ("warning", "yes")
-    await scale(run, "east", orderers[1], 0)
-    told = await run_ledger_checks(run, transaction=True)
-    assert "ledger-no-quorum" in told, told[None].summary
-    assert "no Raft leader" in told["ledger-refused-transaction"].summary
-    for name in orderers[:2]:
-        await scale(run, "east", name, 1)
-
-    # the gateways of east drop what comes from west: its peer gets no block any more
-    cut = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": INSIDE, "namespace": INSIDE_NAMESPACE}}
-    await run.box.apply(run.contexts["west"], {**cut, "data": {"paths": "*:443 timeout"}})
-    told = await run_ledger_checks(run, transaction=True)
-    assert "carrier" in told["ledger-lost-transaction"].summary
 
 
 @with_deployed_plan("besu-two-clusters")

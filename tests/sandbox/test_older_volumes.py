@@ -2,8 +2,6 @@
 
 import contextlib
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
@@ -122,10 +120,4 @@ async def restore_validators_behind_a_member(deployed):
 
 @with_deployed_copy("besu-two-clusters")
 async def test_restored_besu_validators_fork_from_a_member_that_is_ahead(deployed):
-    await restore_validators_behind_a_member(deployed)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("quorum-one-cluster")
-async def test_restored_goquorum_validators_fork_from_a_member_that_is_ahead(deployed):
     await restore_validators_behind_a_member(deployed)

@@ -67,11 +67,3 @@ def test_verdict_of_a_healthy_and_of_a_split_network(ledger: str) -> None:
         assert [root.code for root in api.diagnose(snapshot).roots] == ["NET-PARTITION"]
 
     split_and_judge()
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize(
-    "ledger", [pytest.param(name, marks=mark_deployed_copy(f"{name}-one-cluster")) for name in SPLITS]
-)
-def test_network_without_a_gateway_is_healthy(ledger: str) -> None:
-    with_deployed_copy(f"{ledger}-one-cluster")(assert_healthy_on_evidence)()

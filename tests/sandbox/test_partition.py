@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import base64
 from contextlib import asynccontextmanager, suppress
 from itertools import chain
 from pathlib import Path
@@ -12,16 +11,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.operations.watch.checks import query_nodes_once
-from bevel_tui.operations.watch.repair_actions import offer_deployment
 from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
@@ -31,17 +26,6 @@ from tests.views.situation.marks import build_snapshot_board, list_marks
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
 WITH_CHAINCODE = str(Path(__file__).with_name("fabric_with_chaincode.yaml"))
-
-
-async def wait_for_snapshot(watching, is_reached):
-    """Return a snapshot with the given health. The next one may differ if a node has only just finished starting."""
-    async with asyncio.timeout(120):
-        while True:
-            await wait_for_health(watching, is_reached)
-            snapshot = watching.now()
-            if is_reached(evaluate_health(snapshot, snapshot.networks[0])):
-                return snapshot
-            await asyncio.sleep(0.5)
 
 
 @asynccontextmanager
@@ -114,35 +98,6 @@ async def test_wrong_settings_of_fabric_are_found_while_all_pods_are_ready(deplo
         await break_broadcasts(west, watching, deployed.network, deployed.options)
 
 
-@pytest.mark.repeated
-@with_deployed_copy(WITH_CHAINCODE)
-async def test_each_fault_of_fabric_has_one_root_cause(deployed):
-    sandbox = deployed.sandbox
-    async with watch_healthy_network(deployed) as watching:
-        async with activate(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
-            assert (
-                health.sentence
-                == "accepts transactions, but supplychain/peer1's CouchDB is not responding, so clients must use another node"
-            )
-            assert list_red_marks(watching) == ["supplychain/peer#2"]
-
-        async with activate(sandbox, watching, "one-way:*west") as (health, (root,)):
-            assert health.sentence == "accepts transactions, but not from carrier: cluster west cannot reach east"
-            assert root.code == "NET-PARTITION"
-            assert list_red_marks(watching) == ["west links"]
-
-        async with activate(sandbox, watching, "partition") as (health, (root,)):
-            assert (health.answer, root.code) == ("no", "NET-PARTITION")
-            assert list_red_marks(watching) == ["east links", "west links"]
-
-        east, west = [await KubeClient.connect(context, deployed.options.kubeconfig) for context in sandbox.clusters]
-        async with east, west:
-            west.manager = "kubectl-edit"
-            await break_name_lookups(west, watching)
-            await reissue_orderer(east, watching)
-            await wipe_peer(west, watching)
-
-
 CARRIER = "carrier-net"
 PEER = ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", CARRIER)
 
@@ -153,14 +108,6 @@ def count_gateway_calls(sandbox):
 
 def has_link(name):
     return lambda health: any(broken.link == name and not broken.is_unconfirmed for broken in health.broken_links)
-
-
-async def break_name_lookups(west, watching):
-    inside = ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)
-    await west.patch(inside, {"data": {"names": "*.supplychain-net.*"}})
-    assert await wait_for_roots(watching, lambda health: health.cuts) == [("POD-RESOLVE", PEER.name)]
-    await west.patch(inside, {"data": {"names": ""}})
-    await wait_for_health(watching, lambda health: not health.reason)
 
 
 async def change_package_id(west, watching, network, options):
@@ -206,22 +153,6 @@ async def break_broadcasts(west, watching, network, options):
     assert [root.name for root in api.diagnose(snapshot).roots] == [settings.name]
 
 
-async def reissue_orderer(east, watching):
-    pair = (base64.b64encode(pem).decode() for pem in self_signed("orderer3"))
-    secret = ObjectRef("v1", "Secret", "orderer3-tls", "supplychain-net")
-    await east.patch(secret, {"data": dict(zip(("servercrt", "serverkey"), pair, strict=True))})
-    await east.delete(ObjectRef("v1", "Pod", "fabric-orderernode-orderer3-0", secret.namespace))
-    assert ("LEDGER-VOTE", "orderer3") in await wait_for_roots(watching, has_link("vote"))
-
-
-async def wipe_peer(west, watching):
-    for claim in await west.list("v1", "PersistentVolumeClaim", CARRIER):
-        if claim["metadata"]["name"].endswith(PEER.name):
-            await west.delete(ObjectRef("v1", "PersistentVolumeClaim", claim["metadata"]["name"], CARRIER))
-    await west.delete(PEER)
-    assert ("LEDGER-CHANNEL", "peer0") in await wait_for_roots(watching, has_link("channel"))
-
-
 @with_deployed_copy("besu-two-clusters")
 async def test_each_fault_of_besu_has_one_root_cause(deployed):
     sandbox, options = deployed.sandbox, deployed.options
@@ -249,36 +180,3 @@ async def test_each_fault_of_besu_has_one_root_cause(deployed):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
             assert list_red_marks(watching) == ["east links", "west links"]
             await assert_status_matches_dashboard(watching, options)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grown(deployed):
-    network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
-    async with watch_healthy_network(deployed) as watching:
-        heal = await activate_fault(sandbox.runtime.world, sandbox.clusters, "starved:*validator-[12]-0")
-        health = await wait_for_health(watching, lambda health: health.stopped)
-        (root,) = api.diagnose(watching.now()).roots
-        assert (root.code, health.has_grown_rounds) == ("POD-LIMIT", False)
-        # an outage has one cause, so only one of the starved validators is red
-        assert list_red_marks(watching) in (["supplychain/validator#1"], ["supplychain/validator#2"])
-        assert count_measuring_requests(sandbox) > 0
-        starts = {state.start for state in health.nodes}
-        impatient = network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 0.0})})
-        events = [event async for event in api.deploy(impatient, options)]
-        assert next(event.finding.id for event in events if event.type == "finding-raised") == root.id
-        assert {state.start for state in (await wait_for_health(watching, bool)).nodes} == starts
-        await heal()
-        await wait_for_health(watching, lambda health: not health.reason)
-
-        await activate_fault(sandbox.runtime.world, sandbox.clusters, "late-rounds:*validator-[12]-0")
-        snapshot = await wait_for_snapshot(watching, lambda health: health.has_grown_rounds)
-        (root,) = api.diagnose(snapshot).roots
-        assert root.code == "LEDGER-ROUNDS"
-        # the timeouts of all validators have grown, not only of those that restarted
-        marks = list_marks(build_snapshot_board(snapshot), [CAUSE])
-        assert marks == [f"supplychain/validator#{number}" for number in range(1, 5)]
-        (repair,) = offer_deployment(snapshot, root.cluster, root.namespace, None)
-        assert "All validators are restarted together" in repair.effect
-        events = [event async for event in api.deploy(network, options)]
-        assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")

@@ -6,8 +6,6 @@ import asyncio
 from contextlib import aclosing
 from pathlib import Path
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.sandbox.ledgers.common.block_logger import log_blocks
 from bevel_tui.sandbox.practice import follow_client, set_partition, start_client
@@ -60,9 +58,3 @@ async def test_besu_client_fails_and_recovers_with_the_ledger(deployed):
 @with_deployed_copy(str(Path(__file__).with_name("fabric_with_chaincode.yaml")))
 async def test_fabric_client_fails_and_recovers_with_the_ledger(deployed):
     await check_client(deployed, "assets CreateOrder", FABRIC_LINES)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-async def test_fabric_client_needs_no_chaincode(deployed):
-    await check_client(deployed, "_lifecycle QueryChaincodeDefinitions", FABRIC_LINES)

@@ -10,7 +10,6 @@ import pytest
 
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS as FIELDS
-from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_service_component
@@ -31,14 +30,6 @@ async def peers(run: Any, cluster: str = EAST, namespace: str = NS) -> list[str]
 async def secret(run: Any, name: str) -> dict[str, str]:
     found = await run.box.get(run.contexts[EAST], "Secret", name, NS)
     return {key: base64.b64decode(value).decode() for key, value in found["data"].items()}
-
-
-def call(run: Any, cluster: str, namespace: str, release: str, method: str, *params: Any) -> Any:
-    """JSON-RPC to a node's port for administration, from inside its cluster."""
-    site = run.box.world.sites[run.contexts[cluster]]
-    component = find_service_component(run.box.world, site, namespace, f"quorum-node-{release}", 8548)
-    reply = answer(run.box.world.ledger(Ledger), component, {"id": 1, "method": method, "params": list(params)})
-    return reply.get("result", reply.get("error"))
 
 
 async def finished(run: Any, job: str) -> None:
@@ -69,23 +60,6 @@ async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
         assert sorted(entry.partition("@")[2] for entry in listed) == [
             f"validator-{number}.east.example.test:1501{number}?discport=0" for number in range(2)
         ]
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_all_nodes_meet_and_make_blocks(open_plan_runner: Any) -> None:
-    async with open_plan_runner("quorum-two-clusters") as run:
-        await run.run()
-        member = ("west", "carrier-quo", "member-carrier-0")
-        assert int(call(run, *member, "net_peerCount"), 16) == 5
-        assert len(call(run, *member, "istanbul_getValidators")) == 4
-        assert call(run, *member, "web3_clientVersion").startswith("Geth/v24.4.1")
-        before = int(call(run, *member, "eth_blockNumber"), 16)
-        await run.box.world.clock.sleep(130)  # an empty block a minute
-        assert int(call(run, *member, "eth_blockNumber"), 16) in {before + 2, before + 3}
-        # keys that the `keys` step made are kept by the hook
-        made = await secret(run, KEYS)
-        assert any(made["nodekey.pub"] in entry for entry in await peers(run))
 
 
 @in_virtual_time

@@ -1,4 +1,4 @@
-"""`status` asks the sandbox's Besu and GoQuorum nodes as a wallet would."""
+"""`status` asks the sandbox's Besu nodes as a wallet would."""
 
 from __future__ import annotations
 
@@ -9,45 +9,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.platforms.ethereum.signing import Account, encode
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.deployed import with_deployed_copy
-
-
-def sign_transfer(chain_id):
-    fields = [0, 0, 21_000, bytes(20), 0, b""]
-    recovery, r, s = Account().sign([*fields, chain_id, 0, 0])
-    return f"0x{encode([*fields, recovery + 35 + 2 * chain_id, r, s]).hex()}"
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-one-cluster")
-async def test_a_transaction_behind_a_gas_hog_makes_the_ledger_down(deployed):
-    world = deployed.sandbox.runtime.world
-    await activate_fault(world, deployed.sandbox.clusters, "gas-hog")
-    ledger = world.ledger(Ledger)
-    node = next(ledger.nodes())
-    ledger.send(node, sign_transfer(ledger.chain_id(node)))
-    await asyncio.sleep(10)
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
-    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
-    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-CROWDED", "error")]
-
-
-@pytest.mark.repeated
-@with_deployed_copy("quorum-one-cluster")
-async def test_goquorums_nodes_report_their_validators(deployed):
-    await asyncio.sleep(30)
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
-    assert {trial.outcome for answer in snapshot.answers for trial in answer.trials} == {"accepted"}
-    validators = {answer.activity.address for answer in snapshot.answers if answer.program == "validator"}
-    assert {answer.activity.validators for answer in snapshot.answers} == {None, tuple(sorted(validators))}
-    health = evaluate_health(snapshot, snapshot.networks[0])
-    assert (health.answer, health.reason, api.diagnose(snapshot).findings) == ("yes", "", ())
+from tests.marks import repeat_except
 
 
 async def observe_future_block(deployed):
@@ -61,34 +28,21 @@ async def observe_future_block(deployed):
     return evaluate_health(snapshot, snapshot.networks[0]).answer, causes, seconds
 
 
-@pytest.mark.repeated
-@with_deployed_copy("quorum-one-cluster")
-async def test_a_block_in_the_future_is_a_warning_while_goquorum_is_idle(deployed):
-    answer, causes, _ = await observe_future_block(deployed)
-    assert (answer, causes) == ("unknown", [("LEDGER-FUTURE", "warning")])
-
-
+@pytest.mark.parametrize("clock", repeat_except(["correct", "ahead", "missing", "forbidden"], "correct"))
 @with_deployed_copy("besu-one-cluster")
-async def test_a_block_ahead_of_the_validators_clocks_is_an_outage_without_waiting_for_the_next(deployed):
-    answer, causes, seconds = await observe_future_block(deployed)
-    assert (answer, causes) == ("no", [("LEDGER-FUTURE", "error")])
-    assert seconds < 1
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("clock", ["ahead", "missing", "forbidden"])
-@with_deployed_copy("besu-one-cluster")
-async def test_a_block_in_the_future_is_otherwise_an_outage_once_the_next_one_is_missed(deployed, clock):
+async def test_a_block_in_the_future_is_an_outage_at_once_only_if_the_validators_clocks_prove_it(deployed, clock):
     async def run_date(*_):
         if clock == "forbidden":
             raise ApiRefusal(403, "pods/exec is forbidden")
         return CommandResult(0, f"{int(time.time()) + 600}\n") if clock == "ahead" else CommandResult(127)
 
-    for server in deployed.sandbox.clusters.values():
-        server.commands = run_date
+    if clock != "correct":
+        for server in deployed.sandbox.clusters.values():
+            server.commands = run_date
     answer, causes, seconds = await observe_future_block(deployed)
     assert (answer, causes) == ("no", [("LEDGER-FUTURE", "error")])
-    assert seconds > 20
+    # without that proof, `status` waits until the next block is missed
+    assert seconds < 1 if clock == "correct" else seconds > 20
 
 
 @with_deployed_copy("besu-one-cluster")

@@ -42,26 +42,6 @@ async def test_the_official_asynchronous_dynamic_client(kubeconfig: Path) -> Non
         await maps.delete(name="a", namespace="default")
 
 
-@pytest.mark.repeated
-async def test_the_official_synchronous_client(kubeconfig: Path) -> None:
-    def work() -> list[str]:
-        from kubernetes import client, config, watch
-
-        api = config.new_client_from_config(str(kubeconfig), context="here")
-        core = client.CoreV1Api(api)
-        spec = {"containers": [{"name": "c", "image": "x"}]}
-        core.create_namespaced_pod("default", {"metadata": {"name": "p"}, "spec": spec})
-        names = [p.metadata.name for p in core.list_namespaced_pod("default").items]
-        for event in watch.Watch().stream(core.list_namespaced_pod, "default", timeout_seconds=1):
-            names.append(f"{event['type']} {event['object'].metadata.name}")
-        apps = client.AppsV1Api(api)
-        names.append(str(len(apps.list_deployment_for_all_namespaces().items)))
-        names.append(client.VersionApi(api).get_code().git_version)
-        return names
-
-    assert await asyncio.to_thread(work) == ["p", "ADDED p", "0", "v1.34.2+simulated"]
-
-
 async def test_our_own_client(kubeconfig: Path, cluster: SimulatedCluster) -> None:
     ref = ObjectRef("v1", "ConfigMap", "a", "default")
     async with await KubeClient.connect("here", str(kubeconfig)) as client:

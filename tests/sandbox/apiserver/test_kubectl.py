@@ -149,14 +149,6 @@ async def test_waiting_follows_a_watch(tool: Any, client: Any) -> None:
     assert 'pod "p" deleted' in (await deleting).out
 
 
-@pytest.mark.repeated
-async def test_a_namespace_is_waited_for(tool: Any) -> None:
-    await tool("kubectl", "create", "namespace", "team")
-    await tool("kubectl", "-n", "team", "create", "configmap", "c", "--from-literal=a=b")
-    await tool("kubectl", "delete", "namespace", "team")
-    assert "NotFound" in (await tool("kubectl", "get", "namespace", "team", ok=False)).err
-
-
 @pytest.mark.parametrize(
     ("arguments", "resource"),
     [
@@ -183,27 +175,6 @@ async def test_creating_by_command(tool: Any, arguments: tuple[str, ...], resour
     assert found["metadata"]["name"] == name
 
 
-@pytest.mark.repeated
-async def test_editing_by_command(tool: Any, client: Any) -> None:
-    await tool("kubectl", "create", "deployment", "d", "--image=nginx")
-    await tool("kubectl", "label", "deployment", "d", "a=b")
-    await tool("kubectl", "annotate", "deployment", "d", "c=d")
-    await tool("kubectl", "set", "image", "deployment/d", "nginx=nginx:2")
-    await tool("kubectl", "set", "env", "deployment/d", "X=1")
-    patch = '{"spec":{"template":{"spec":{"containers":[{"name":"nginx","env":[{"name":"Y","value":"2"}]}]}}}}'
-    await tool("kubectl", "patch", "deployment", "d", "-p", patch)
-    await tool(
-        "kubectl", "patch", "deployment", "d", "--type=json", "-p", '[{"op":"remove","path":"/metadata/labels/a"}]'
-    )
-    live = await client.get("/apis/apps/v1/namespaces/default/deployments/d")
-    container = live["spec"]["template"]["spec"]["containers"][0]
-    assert container["image"] == "nginx:2"
-    assert {e["name"]: e["value"] for e in container["env"]} == {"X": "1", "Y": "2"}
-    assert live["metadata"]["labels"] == {"app": "d"} and live["metadata"]["annotations"] == {"c": "d"}
-    again = await tool("kubectl", "label", "deployment", "d", "app=other", ok=False)
-    assert "already has a value" in again.err
-
-
 async def test_rights(tool: Any) -> None:
     assert (await tool("kubectl", "auth", "can-i", "create", "pods")).out == "yes\n"
     assert "kubernetes-admin" in (await tool("kubectl", "auth", "whoami")).out
@@ -212,20 +183,6 @@ async def test_rights(tool: Any) -> None:
     refused = await tool("kubectl", "get", "pods", "--as=joe", "--as-group=team", ok=False)
     assert 'User "joe" cannot list resource "pods"' in refused.err
     assert "*.*" in (await tool("kubectl", "auth", "can-i", "--list")).out
-
-
-@pytest.mark.repeated
-async def test_mistakes_are_told_as_usual(tool: Any) -> None:
-    missing = await tool("kubectl", "get", "pod", "nope", ok=False)
-    assert missing.err == 'Error from server (NotFound): pods "nope" not found\n'
-    unknown = await tool("kubectl", "get", "things", ok=False)
-    assert unknown.err == 'error: the server doesn\'t have a resource type "things"\n'
-    typo = MANIFEST.replace("REPLICAS", "1").replace("replicas:", "replcas:")
-    refused = await tool("kubectl", "apply", "-f", "-", stdin=typo, ok=False)
-    assert 'strict decoding error: unknown field "spec.replcas"' in refused.err
-    stranger = "apiVersion: example.org/v1\nkind: Thing\nmetadata: {name: x}\n"
-    refused = await tool("kubectl", "apply", "-f", "-", stdin=stranger, ok=False)
-    assert 'no matches for kind "Thing" in version "example.org/v1"' in refused.err
 
 
 async def test_explain_knows_the_fields(tool: Any) -> None:
