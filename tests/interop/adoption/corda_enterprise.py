@@ -13,7 +13,6 @@ GLOBAL: dict[str, Any] = {
     "cluster": {"provider": "azure", "cloudNativeServices": False},
     "vault": {"type": "kubernetes"},
 }
-INIT: dict[str, Any] = {"global": {**GLOBAL, "vault": {"type": "kubernetes", "network": "corda-ent"}}}
 COMMON: dict[str, Any] = {
     "global": {**GLOBAL, "proxy": {"provider": "none", "externalUrlSuffix": "svc.cluster.local"}},
     "tls": {"enabled": False},
@@ -94,24 +93,3 @@ async def _copy(user: HelmUser, name: str, key: str, cluster: str) -> None:
     meta = {"name": name, "namespace": "manufacturer-ent"}
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "data": {key: found["data"][key]}}
     await user.box.clients[cluster].create(secret)
-
-
-async def install_in_one_cluster(user: HelmUser) -> None:
-    """README, "Without Proxy or Vault", and "To setup another node in a different namespace"."""
-    founder, other = "supplychain-ent", "manufacturer-ent"
-    await user.helm_install("east", "init", "enterprise-init", founder, INIT)
-    await user.helm_install("east", "cenm", "cenm", founder, CENM)
-    await user.ready("east", founder)
-    service = {"validating": True, "serviceLegalName": "O=Notary,OU=Notary Service,L=London,C=GB"}
-    notary = node("O=Notary,OU=Notary,L=London,C=GB", "notary", doormanPort=10000, notary=service)
-    await user.helm_install("east", "notary", "enterprise-node", founder, notary)
-    await user.object("east", "Secret", founder, "notary-info")
-    await user.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM)
-    await user.helm_install("east", "node", "enterprise-node", founder, node("O=Node,OU=Node,L=London,C=GB"))
-    await user.ready("east", founder)
-    await user.helm_install("east", "init", "enterprise-init", other, INIT)
-    await _copy(user, "cenm-certs", "network-root-truststore.jks", "east")
-    # the README takes the same file again; no two nodes of a network have the same name
-    manufacturer = node("O=Manufacturer,OU=Node,L=London,C=GB")
-    await user.helm_install("east", "manufacturer", "enterprise-node", other, manufacturer)
-    await user.ready("east", other)

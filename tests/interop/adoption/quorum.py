@@ -58,17 +58,6 @@ EXPOSED_TESSERA: dict[str, Any] = {
 UNNAMED_MANAGERS = ("ledger-managers", "ledger-works")
 
 
-async def install_in_one_cluster(user: HelmUser) -> None:
-    """README, "Without Proxy and Vault", with "Setting Up Another Member in a Different Namespace"."""
-    await user.gateway("east", "ambassador")  # the charts render a Mapping whatever the proxy is
-    await _genesis(user, {"global": GLOBAL})
-    for number in range(4):
-        await user.helm_install("east", f"validator-{number}", "quorum-node", "supplychain-quo", NODE)
-    await _member(user, "east", "supplychain-quo", "member-0", NODE)
-    await _copied_genesis(user, "east", {"global": GLOBAL})
-    await _member(user, "east", "carrier-quo", "member-1", NODE)
-
-
 async def install_in_two_clusters(user: HelmUser) -> None:
     """README, "With Ambassador Proxy and Vault", the second member in another cluster."""
     for cluster, namespace in (("east", "supplychain-quo"), ("west", "carrier-quo")):

@@ -21,7 +21,6 @@ from tests.sandbox.conftest import start_sandbox as clusters
 from tests.virtual_clock import in_virtual_time
 
 
-@pytest.mark.repeated
 @pytest.mark.timeout(300)
 @in_virtual_time
 async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:

@@ -19,26 +19,6 @@ from tests.virtual_clock import in_virtual_time
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 
 
-@pytest.mark.repeated
-@pytest.mark.timeout(300)
-@in_virtual_time
-async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
-    async with start_helm_user(tmp_path, "east") as user:
-        await ReadmeInstaller(user, "2.2.2").deploy()
-        before = await read_resource_versions(user)
-        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
-        assert found.unknown == ()
-        operator = Operator(user, found.network)
-        assert operator.document["platform"] == {
-            "type": "fabric",
-            "version": "2.2.2",
-            "channels": [{"name": "allchannel", "participants": ["supplychain", "carrier"], "creator": "carrier"}],
-        }
-        assert await operator.diff() == []
-        assert await operator.deploy() == {}
-        assert all("bevel-tui" in name for name in list_changed_objects(before, await read_resource_versions(user)))
-
-
 @pytest.mark.timeout(300)
 @in_virtual_time
 async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

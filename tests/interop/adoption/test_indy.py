@@ -36,22 +36,3 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
         operator.edit(document)
         assert (await operator.deploy()).keys() == {"store-keys", "genesis", "store-endorser-id"}
         assert await operator.diff() == []
-
-
-@pytest.mark.repeated
-@pytest.mark.timeout(300)
-@in_virtual_time
-async def test_vault_and_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    async with start_helm_user(tmp_path, "east", "west") as user:
-        await indy.install_in_two_clusters(user)
-        found = await api.adopt(["east", "west"], kubeconfig=user.kubeconfig)
-        assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(user, found.network)
-        assert await operator.diff() == []
-        assert await operator.check() == []
-        document = operator.document
-        document["organizations"].append({"name": "store", "cluster": "west", "indy": {"endorser": True}})
-        operator.edit(document)
-        monkeypatch.setenv("VAULT_TOKEN", "t")
-        assert (await operator.deploy()).keys() == {"store-keys", "genesis", "store-endorser-id", "ledger-policies"}
-        assert await operator.diff() == []

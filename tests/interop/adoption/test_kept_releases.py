@@ -97,3 +97,26 @@ async def test_remedy_for_an_unreadable_release_names_its_context() -> None:
         await apply_rule(MemoryCluster("east"), lambda view: decide_adopted_release(proposal, view, step, records, "1"))
     command = f"helm --kube-context prod -n {step.namespace} history {step.release}"
     assert raised.value.remedy == f"Check that Helm can read the release: {command}"
+
+
+@pytest.mark.parametrize("has_running_node", [True, False])
+async def test_a_new_node_keeps_its_keys_in_the_vault_paths_of_its_organization(has_running_node: bool) -> None:
+    adopted = network("besu-one-cluster", "existing")
+    plan = build(adopted)
+    running, new, *_ = (step for step in plan.steps if isinstance(step, ReleaseStep) and step.chart == "besu-node")
+    vault = {"type": "hashicorp", "authPath": "legacy", "secretPrefix": "data/legacy"}
+    cluster = MemoryCluster("east")
+    if has_running_node:
+        record = {"name": running.release, "config": {"global": {"vault": vault}}}
+        text = base64.b64encode(base64.b64encode(gzip.compress(json.dumps(record).encode()))).decode()
+        metadata = {
+            "name": f"sh.helm.release.v1.{running.release}.v1",
+            "namespace": running.namespace,
+            "labels": {"owner": "helm", "name": running.release, "version": "1", "status": "deployed"},
+        }
+        cluster.put({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": {"release": text}})
+    proposal = SimpleNamespace(shared=OtherNetworks(), plan=plan, network=adopted)
+    decision = await apply_rule(cluster, lambda view: decide_adopted_release(proposal, view, new, (), "1"))
+    assert decision.step.values["global"]["vault"] == new.values["global"]["vault"] | (
+        vault if has_running_node else {}
+    )
