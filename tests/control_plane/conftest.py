@@ -22,8 +22,6 @@ from tests.control_plane.planes import ControlPlane
 from tests.control_plane.simulator_process import SimulatorProcess
 from tests.marks import repeated
 
-pytest.register_assert_rewrite("tests.control_plane.adoption_checks")
-
 _ONE = "test_real_control_planes_are_built"
 
 
@@ -109,18 +107,16 @@ def shared_plane(
 
 @pytest.fixture(scope="module")
 def start_simulator() -> Iterator[StartSimulator]:
-    """``start_simulator(planes, domains=..., speed=..., vault=...)`` simulates their nodes and pods until the module ends."""
+    """``start_simulator(planes, domains=..., speed=...)`` simulates their nodes and pods until the module ends."""
     running: list[SimulatorProcess] = []
     numbers = itertools.count()
 
     def begin(
-        clusters: Sequence[ControlPlane], *, domains: Sequence[str] = (), speed: float = 10.0, vault: int | None = None
+        clusters: Sequence[ControlPlane], *, domains: Sequence[str] = (), speed: float = 10.0
     ) -> SimulatorProcess:
         path = clusters[0].folder / f"simulator-{next(numbers)}.kubeconfig"
         kubeconfig = planes.write_kubeconfig(path, list(clusters), user="simulator")
-        running.append(
-            SimulatorProcess(kubeconfig, [plane.name for plane in clusters], domains=domains, speed=speed, vault=vault)
-        )
+        running.append(SimulatorProcess(kubeconfig, [plane.name for plane in clusters], domains=domains, speed=speed))
         return running[-1]
 
     yield begin

@@ -5,8 +5,6 @@ Usage: ``python tests/control_plane/simulator_process.py KUBECONFIG CONTEXT... -
 The sandbox's simulation runs against the real API servers, whose controllers and scheduler do the rest. It has its own
 process, so it shares nothing with the code under test, and tests can kill either one. It prints one line when it is
 ready, and exits when stdin is closed.
-
-After SIGUSR1, pods of a release named validator-1 wait for their image until SIGUSR2.
 """
 
 from __future__ import annotations
@@ -16,27 +14,21 @@ import asyncio
 import gc
 import logging
 import os
-import signal
 import subprocess
 import sys
 from collections.abc import Sequence
 from contextlib import AsyncExitStack, suppress
-from functools import partial
 from pathlib import Path
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.sandbox.assembly import SandboxRuntime
-from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from tests.control_plane.vault_scripts import run_vault_script
 
 ROOT = Path(__file__).parents[2]
 
 
-async def simulate_clusters(
-    kubeconfig: Path, contexts: Sequence[str], domains: Sequence[str], speed: float, *, vault: int | None
-) -> None:
-    """Simulate these contexts until stdin is closed. With `vault`, pods use the real Vault at that port."""
+async def simulate_clusters(kubeconfig: Path, contexts: Sequence[str], domains: Sequence[str], speed: float) -> None:
+    """Simulate these contexts until stdin is closed."""
     loop = asyncio.get_running_loop()
     end = asyncio.Event()
 
@@ -51,16 +43,8 @@ async def simulate_clusters(
             clients[context] = await KubeClient.connect(context, str(kubeconfig))
             stack.push_async_callback(clients[context].close)
         conductor = SandboxRuntime(speed=speed, controllers=False)
-        if vault is not None:
-            conductor.world.vault_program = partial(run_vault_script, vault)
         stack.push_async_callback(conductor.stop)
         await conductor.start(clients, domains=tuple(domains))
-        troubles, late = (
-            conductor.world.active_faults,
-            FaultEffect("pull", "ErrImagePull", "the registry does not answer"),
-        )
-        loop.add_signal_handler(signal.SIGUSR1, troubles.activate, "late-image", late, "*validator-1*")
-        loop.add_signal_handler(signal.SIGUSR2, troubles.heal, "late-image")
         print("playing", flush=True)
         loop.add_reader(sys.stdin.fileno(), readable)
         await end.wait()
@@ -76,11 +60,9 @@ class SimulatorProcess:
         *,
         domains: Sequence[str] = (),
         speed: float,
-        vault: int | None = None,
     ) -> None:
         self.log = kubeconfig.with_suffix(".player.log")
         command = [sys.executable, __file__, str(kubeconfig), *contexts, "--speed", str(speed)]
-        command += ["--vault", str(vault)] if vault is not None else []
         for domain in domains:
             command += ["--domain", domain]
         with self.log.open("ab") as log:
@@ -117,16 +99,13 @@ def main() -> None:
     parser.add_argument("contexts", nargs="+")
     parser.add_argument("--domain", action="append", default=[])
     parser.add_argument("--speed", type=float, default=1.0)
-    parser.add_argument("--vault", type=int)
     options = parser.parse_args()
     logging.basicConfig(stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(name)s: %(message)s")
     # what a server refused a controller, which tries again
     logging.getLogger("bevel_tui.sandbox").setLevel(logging.DEBUG)
     shrink_tls_buffers()
     gc.set_threshold(50_000)  # simulated clusters hold many long-lived objects
-    asyncio.run(
-        simulate_clusters(options.kubeconfig, options.contexts, options.domain, options.speed, vault=options.vault)
-    )
+    asyncio.run(simulate_clusters(options.kubeconfig, options.contexts, options.domain, options.speed))
 
 
 if __name__ == "__main__":

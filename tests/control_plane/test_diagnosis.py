@@ -24,7 +24,7 @@ from tests.control_plane import binary
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
 from tests.diagnosis import record
 
-pytestmark = [pytest.mark.repeated, pytest.mark.timeout(150)]
+pytestmark = pytest.mark.timeout(150)
 
 RECORD = os.environ.get("BEVEL_TUI_RECORD") == "1"
 

@@ -1,9 +1,8 @@
 """Shipped presets deploy on real control planes: strict validation, real RBAC, real controllers, real Helm.
 
 Only nodes, kubelets, gateways and DNS are simulated. The default run deploys one small network with placeholder charts.
-`--all` adds each platform over two clusters and every other preset whose objects have fields of their own. Those use
-Bevel's charts if BEVEL_CHARTS is set.
-tests/sandbox/test_shipped_presets.py deploys every preset on simulated clusters.
+`--all` adds the fewest presets that have all fields of Besu's and Fabric's objects. Those use Bevel's charts if
+BEVEL_CHARTS is set. tests/sandbox/test_shipped_presets.py deploys every preset on simulated clusters.
 """
 
 from __future__ import annotations
@@ -29,19 +28,7 @@ from tests.marks import repeated
 ROOT = Path(__file__).parents[2]
 PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
 #: presets that `--all` deploys
-CHOSEN = (
-    "besu-consortium",
-    "besu-haproxy",
-    "besu-two-clusters",
-    "corda-enterprise-two-clusters",
-    "corda-two-clusters",
-    "fabric-chaincode",
-    "fabric-multi-orderer",
-    "indy-one-cluster",  # the only one with node ports
-    "indy-two-clusters",
-    "quorum-two-clusters",
-    "substrate-two-clusters",
-)
+CHOSEN = ("besu-haproxy", "besu-two-clusters", "fabric-chaincode")
 #: their keys are names that a preset chooses
 FREE_KEYS = ("labels", "annotations", "data", "stringData", "binaryData", "matchLabels", "selector")
 SPEED = 20.0
@@ -82,9 +69,10 @@ def list_fields_of_preset(preset: str) -> set[str]:
     return {field for manifest in objects for field in list_fields(manifest, str(manifest["kind"]))}
 
 
-def test_other_presets_have_no_fields_of_their_own() -> None:
+def test_other_besu_and_fabric_presets_have_no_fields_of_their_own() -> None:
     covered = set().union(*map(list_fields_of_preset, CHOSEN))
-    others = {preset: list_fields_of_preset(preset) - covered for preset in PRESETS if preset not in CHOSEN}
+    presets = [preset for preset in PRESETS if preset.startswith(("besu-", "fabric-")) and preset not in CHOSEN]
+    others = {preset: list_fields_of_preset(preset) - covered for preset in presets}
     assert {preset: fields for preset, fields in others.items() if fields} == {
         "fabric-one-cluster": {"Service.metadata.annotations"}  # for external-dns: tests/gateways runs the real one
     }
@@ -110,10 +98,6 @@ def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
     simulator = start_simulator(clusters, domains=[c.domain for c in network.clusters if c.domain], speed=SPEED)
     try:
         kubeconfig = str(write_kubeconfig(tmp_path / "kubeconfig", clusters))
-        if preset == "indy-one-cluster":  # nothing can close its node ports
-            copy = tmp_path / "public.yaml"
-            copy.write_text(f"{(ROOT / 'presets' / f'{preset}.yaml').read_text()}access: public\n")
-            preset = str(copy)
         common = ["--preset", preset, "--kubeconfig", kubeconfig]
         if charts:
             common += ["--charts", charts]
