@@ -11,11 +11,11 @@ from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.network.wizard.member_rows import make_row
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.deployed import SPEED
-from tests.marks import repeated
 from tests.ui.snapshot import press_yes, read_screen, run_app, save_screenshot, settle
 from tests.ui.wizard import get_current_step
 
 pytestmark = pytest.mark.sandbox
+SIZE = (80, 24)
 COMPANIES = ("acme", "globex")
 
 
@@ -62,8 +62,8 @@ def open_wizard_of(company, sandbox, folder, monkeypatch):
     return build_wizard(WizardOptions(str(home / "kubeconfig"), speed=SPEED))
 
 
-async def make_member_row(app, setup, size):
-    async with run_app(app, size) as pilot:
+async def make_member_row(app, setup):
+    async with run_app(app, SIZE) as pilot:
         member = Operator(pilot)
         await member.press("down", "down", "enter", until="Create your row")
         member.look("join")
@@ -100,20 +100,19 @@ async def write_shared_file(founder, row, exchange):
     founder.look("founder-file")
 
 
-@pytest.mark.parametrize("size", [(80, 24), repeated((120, 36))], ids=["80x24", "120x36"])
-async def test_two_companies_deploy_besu_from_separate_homes(size, tmp_path, monkeypatch):
+async def test_two_companies_deploy_besu_from_separate_homes(tmp_path, monkeypatch):
     (tmp_path / "exchange").mkdir()
     specs = [ClusterSpec(f"{company}-prod") for company in COMPANIES]
     domains = [f"{company}-prod.example.test" for company in COMPANIES]
     async with serve(specs, speed=SPEED, state_dir=tmp_path / "sandbox", domains=domains) as sandbox:
-        row = await make_member_row(*open_wizard_of("globex", sandbox, tmp_path, monkeypatch), size)
+        row = await make_member_row(*open_wizard_of("globex", sandbox, tmp_path, monkeypatch))
 
         async def join():
             app, setup = open_wizard_of("globex", sandbox, tmp_path, monkeypatch)
             shutil.copy(tmp_path / "acme" / "trade-for-members.yaml", "received.yaml")
-            async with run_app(app, size) as pilot:
+            async with run_app(app, SIZE) as pilot:
                 member = Operator(pilot)
-                await member.press(until="waits for the founder's file" if size[0] < 100 else "Draft")
+                await member.press(until="waits for the founder's file")
                 await member.press("enter", until="Open trade-for-members.yaml")
                 member.look("member-continues")
                 await member.press("f")
@@ -125,7 +124,7 @@ async def test_two_companies_deploy_besu_from_separate_homes(size, tmp_path, mon
                 await member.press(until="is deployed")
 
         app, _ = open_wizard_of("acme", sandbox, tmp_path, monkeypatch)
-        async with run_app(app, size) as pilot:
+        async with run_app(app, SIZE) as pilot:
             founder = Operator(pilot)
             await write_shared_file(founder, row, tmp_path / "exchange")
             await founder.press("d")

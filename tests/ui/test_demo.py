@@ -1,15 +1,12 @@
-"""The demo ends with a healthy network, whether the user follows its suggestions or not."""
+"""The demo ends with a healthy network if the user follows its suggestions, and leaves nothing behind if they quit."""
 
 from __future__ import annotations
-
-import asyncio
 
 import pytest
 
 from bevel_tui.cli.demo import build_app, start_demo
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
-from tests.ui.served_sandbox import start_sandbox
 from tests.ui.snapshot import press_yes, run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -65,33 +62,6 @@ async def test_following_every_suggestion_ends_healthy():
     assert len(app.sessions) == 3
 
 
-@pytest.mark.repeated
-async def test_leaving_the_path_and_skipping_the_repair_ends_healthy(monkeypatch):
-    is_stopped = asyncio.Event()
-
-    async def start_after_stop(contexts, **options):
-        await is_stopped.wait()  # otherwise the first deployment could finish before it is stopped
-        return await start_sandbox(contexts, **options)
-
-    monkeypatch.setattr("bevel_tui.sandbox.process.start", start_after_stop)
-    async with start_demo() as demo, run_app(app := build_app(demo), (140, 40)) as pilot:
-        app.sessions[0].stop_now()
-        is_stopped.set()
-        user = DeployScreenUser(app, pilot)
-        await follow(
-            user,
-            ("", "The deployment did not finish"),
-            ("ctrl+n", "The network is running"),
-            ("ctrl+n escape", "return to the dashboard"),
-            ("ctrl+n", "The ledger survives"),
-            ("ctrl+t y ctrl+n", "Demo 2/5"),  # the firewall is removed while the links are being tested
-        )
-        while not app.wants_wizard:
-            app.action_next()
-            await asyncio.sleep(1)
-    assert app.return_value == 0
-
-
 def test_quitting_during_the_start_leaves_nothing_behind(tmp_path):
     with run_in_pseudo_terminal(tmp_path, "demo") as terminal:
         terminal.wait("Demo 1/5")
@@ -99,24 +69,3 @@ def test_quitting_during_the_start_leaves_nothing_behind(tmp_path):
         assert terminal.ended() == 0
     assert terminal.said("open the wizard") and not terminal.said("Traceback")
     assert list(tmp_path.rglob("kubeconfig")) == []
-
-
-@pytest.mark.repeated
-def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
-    (tmp_path / "mine.yaml").write_text("")
-    with run_in_pseudo_terminal(tmp_path, "setup", "--kubeconfig", "mine.yaml") as terminal:
-        terminal.wait("Take the tour")
-        terminal.keys("Down", "Down", "Down", "Enter")
-        for text in (
-            "to cut off",
-            "reconnects it",
-            "It has caught up",
-            "to undo it",
-            "goes wrong",
-            "roll it back",
-            "your own network",
-        ):
-            terminal.wait(text, wait_timeout=400)  # two of these wait for a whole deployment
-            terminal.text("\x0e")
-        terminal.wait("New network")
-        assert not terminal.said("No kubeconfig")

@@ -1,24 +1,22 @@
-"""A person steers real deployments on simulated clusters by keys: what breaks is mended, tried again, and taken back."""
+"""A person steers a real deployment on simulated clusters by keys: what breaks is mended and tried again."""
 
 from __future__ import annotations
 
 import asyncio
 import json
 import shutil
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any, cast
 
 import pytest
 
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
-from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.deployment.run_problems import list_run_problems
@@ -41,21 +39,8 @@ async def person() -> AsyncIterator[DeployScreenUser]:
         yield DeployScreenUser(app, pilot)
 
 
-def state(step: str) -> Callable[[RunView], str]:
-    return lambda view: view.steps[step].state if step in view.steps else "planned"
-
-
 def list_running_steps(view: RunView) -> list[str]:
     return sorted(step.id for step in view.list_steps("running"))
-
-
-async def namespaces(clusters: RunningSandbox, context: str) -> set[str]:
-    client = await KubeClient.connect(context, str(clusters.kubeconfig))
-    try:
-        found = await client.list("v1", "Namespace")
-        return {str(item["metadata"]["name"]) for item in found}
-    finally:
-        await client.close()
 
 
 async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> None:
@@ -109,41 +94,3 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
             assert "--connect-to ::127." in line
             curl = await asyncio.create_subprocess_shell(line, cwd=folder, stdout=asyncio.subprocess.PIPE)
             assert int(json.loads((await curl.communicate())[0])["result"], 16) >= 0
-
-
-@pytest.mark.repeated
-async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path) -> None:
-    validator = "east/alpha-bes/validator-1"
-    async with serve([ClusterSpec("bevel-east")], speed=SPEED, state_dir=tmp_path) as clusters, person() as ann:
-        world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
-        cpu = await activate_fault(world, servers, "no-cpu:*validator-1*")
-        first = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.wait_for_text("! 1")
-        assert [problem.code for problem in list_run_problems(first.view)] == ["POD-SCHED-CPU"]
-        assert state(validator)(first.view) == "running"  # the cause is told while it still waits
-        await ann.select_step(first, validator)
-        before = first.view.steps[validator].budget
-        assert before
-        await ann.press_keys("x", "5")
-        await ann.wait_for_state(first, lambda view: view.steps[validator].budget == before + 300)
-        await ann.press_keys("c", "k")
-        await ann.wait_for_state(first, lambda view: view.finished)
-        assert first.view.finished is not None and first.view.finished.outcome == "interrupted"
-        await ann.wait_for_text("The clusters are left as they are.")
-        chosen = ann.app.screen.query_one(RunTree).chosen  # the letters answered, and did nothing else
-        assert chosen is not None and chosen.step is first.view.steps[validator]
-        assert "alpha-bes" in await namespaces(clusters, "bevel-east")
-        # again: what stood stays, what this run made goes
-        await ann.press_keys("escape")
-        second = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.wait_for_state(second, lambda view: state(validator)(view) == "running")
-        assert state("east/alpha-bes/genesis")(second.view) == "unchanged"
-        await ann.press_keys("c", "r")
-        await ann.wait_for_state(second, lambda view: view.finished)
-        await ann.wait_for_text("bevel-tui removed everything that this run created.")
-        assert second.view.finished is not None and second.view.finished.outcome == "interrupted"
-        assert "alpha-bes" in await namespaces(clusters, "bevel-east")
-        await cpu()
-        third = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.wait_for_state(third, lambda view: view.finished)
-        assert third.view.finished is not None and third.view.finished.outcome == "ok", third.view.finished

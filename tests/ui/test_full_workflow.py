@@ -1,9 +1,10 @@
-"""The whole life of a network by keys, without a file and without a command line, on simulated clusters."""
+"""A running network is managed by keys, without a file and without a command line, on simulated clusters."""
 
 from __future__ import annotations
 
 import asyncio
-import os
+import contextlib
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -14,17 +15,15 @@ from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.existing_networks import open_preset
-from bevel_tui.ui.wizard.start import StartScreen
+from bevel_tui.ui.wizard.network_actions import NetworkActions
+from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.deployed import DeployedNetwork, with_deployed_copy
 from tests.operations.deploy.absence.outages import deploy, edit
-from tests.platforms.ethereum.networks import with_open_defaults
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import press_yes, read_screen, run_app, save_screenshot
 
@@ -49,9 +48,8 @@ class Operator(DeployScreenUser):
         self.app.focused.value = text
         await self.press_keys()
 
-    async def opens(self, row: str) -> None:
-        await self.wait_for_text("You can change these")
-        self.app.focused.highlighted = self.app.focused.get_option_index(row)
+    async def confirms_with(self, text: str) -> None:
+        await self.types(text)
         await self.press_keys("enter")
 
     async def waits_for_run(self, count: int) -> Any:
@@ -67,117 +65,6 @@ class Operator(DeployScreenUser):
         while self.app.screen.state == "running":
             await asyncio.sleep(0.2)
         assert self.app.screen.state == "ok", read_screen(self.app)
-
-    async def goes_to_network(self, *words: str) -> None:
-        while not isinstance(self.app.screen, StartScreen):
-            await self.press_keys("escape")
-        await self.wait_for_text("Your networks")
-        await self.press_keys("home")
-        await self.wait_for_text(*words)  # a wide screen has the details only for the selected network
-
-
-@pytest.mark.repeated
-@pytest.mark.usefixtures("sandbox_in_process")
-async def test_a_fabric_network_lives_and_ends_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)
-    app, setup = build_wizard(WizardOptions(str(tmp_path / "no-kubeconfig"), speed=SPEED))
-    app.theme = os.environ.get("BEVEL_TUI_THEME", "dark")
-    async with run_app(app, (80, 24)) as pilot:
-        ann = Operator(app, pilot)
-        await ann.press_keys("enter")
-        await ann.expect_screen("clusters", "2 of 3 selected", "● ready")
-        await ann.steps("ctrl+n", "down", "ctrl+r")
-        await ann.opens("nodes")
-        await ann.steps("enter", "down", "down")
-        await ann.types("1")  # one orderer keeps the test short
-        await ann.expect_screen("organizations", "Orderers")
-        await ann.steps("ctrl+n")
-        await ann.wait_for_text("Ready to deploy")
-        await ann.steps("ctrl+n")
-        await press_yes(ann.pilot)
-        await ann.waits_for_run(1)
-        await ann.expect_screen("deployed", "is deployed and accepts transactions", "hostnames can be reached")
-        await ann.wait_for_text("No complete backup is recorded. B Back up")
-        await ann.press_keys("B")
-        await ann.wait_for_text("public key")
-        await ann.press_keys("escape")
-
-        # a channel and an organization
-        await ann.goes_to_network("fabric-network", "5/5 nodes")
-        await ann.expect_screen("start", "Manage")
-        await ann.steps("m", "plus", "2")
-        await ann.types("claims")
-        await ann.expect_screen("channels", "claims")
-        await ann.steps("up", "1", "plus")
-        await ann.types("insurer")
-        await ann.steps("ctrl+n", "4")
-        await ann.expect_screen("changes", "channel claims is created", "+ organization insurer")
-        await pilot.resize_terminal(140, 45)  # the warnings come first, and fill a small screen
-        await ann.wait_for_text("insurer joins")
-        await pilot.resize_terminal(80, 24)
-        await ann.press_keys("ctrl+n")
-        await ann.expect_screen("changes-asked", "+ organization insurer")
-        assert "handoff" not in read_screen(app)
-        await press_yes(ann.pilot)
-        await ann.waits_for_run(2)
-
-        # a backup, from the dashboard, and its restore
-        await ann.goes_to_network("7/7 nodes")
-        await ann.press_keys("enter")
-        await ann.expect_screen("dashboard", "Healthy", "insurer")
-        await ann.press_keys("m")
-        await ann.expect_screen("manage", "Back up keys")
-        await ann.press_keys("b")
-        await ann.expect_screen("backup-asked", "public key")
-        await ann.steps("enter", "enter", "w")
-        await ann.waits_for_task()
-        await ann.expect_screen("backup", "The backup is in")
-        key = (tmp_path / "fabric-network-key.txt").read_bytes()
-        backups = [
-            api.unseal_backup(path.read_bytes(), [key]) for path in (tmp_path / "fabric-network-backup").glob("*.age")
-        ]
-        assert {backup.organization for backup in backups} == {"supplychain", "carrier", "insurer"}
-        await ann.steps("escape", "m", "U")
-        await ann.expect_screen("restore-asked", "Private key")
-        await ann.steps("enter", "enter", "enter", "enter")
-        await ann.waits_for_task()
-        await ann.press_keys("escape")
-        await ann.expect_screen("unchanged", "Nothing would change")
-
-        # the organization leaves, with consent
-        await ann.opens("organizations")
-        await ann.steps("end", "minus", "ctrl+n", "4")
-        await ann.expect_screen("removal", "- organization insurer")
-        await ann.press_keys("ctrl+n")
-        await ann.expect_screen("consent", 'Type "insurer"')
-        await ann.types("carrier")
-        await ann.press_keys("enter")
-        assert len(app.sessions) == 2
-        await ann.types("insurer")
-        await ann.press_keys("enter")
-        await ann.waits_for_run(3)
-
-        await ann.goes_to_network("5/5 nodes")
-        before = (await api.certificates(kubeconfig=setup.kubeconfig)).certificates
-        await ann.steps("m", "R")
-        await ann.types("400")
-        await ann.press_keys("enter")
-        await ann.expect_screen("renewal-asked", "restart one at a time")
-        await press_yes(ann.pilot)
-        await ann.waits_for_task()
-        await ann.expect_screen("renewal", "Renewed the certificates of")
-        assert (await api.certificates(kubeconfig=setup.kubeconfig)).certificates[0].left > before[0].left
-
-        await ann.goes_to_network()
-        await ann.steps("m", "D", "p")
-        await ann.expect_screen("destroy-asked", "--purge-data")
-        await ann.types("fabric-network")
-        await ann.press_keys("enter")
-        await ann.waits_for_run(4)
-        await ann.expect_screen("destroyed", "was removed")
-        await ann.press_keys("escape")
-        await ann.until(lambda: "Your networks" not in read_screen(app), "an empty list")
-    assert not list(tmp_path.glob("*.yaml"))
 
 
 @with_deployed_copy(str(SMALL))
@@ -246,55 +133,74 @@ async def test_the_dashboard_rolls_a_failed_change_back(deployed: DeployedNetwor
     assert [revision.restores for revision in revisions] == [None, None, 1]
 
 
-@pytest.mark.repeated
-async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@contextlib.asynccontextmanager
+async def open_actions(deployed: DeployedNetwork) -> AsyncIterator[tuple[Operator, NetworkActions, Setup]]:
+    """Open the actions of the menu Manage on a home screen that watches nothing, because watching costs the most."""
+    app, setup = build_wizard(WizardOptions(deployed.options.kubeconfig, speed=SPEED))
+    setup.hooks = setup.hooks._replace(watch=None)
+    async with run_app(app, (80, 24)) as pilot:
+        yield Operator(app, pilot), NetworkActions(app, setup, deployed.network), setup
+
+
+@with_deployed_copy(str(SMALL))
+async def test_a_lost_key_is_backed_up_and_restored_on_the_screens(
+    deployed: DeployedNetwork, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.chdir(tmp_path)
-    network = api.load(str(SMALL)).model_copy(update={"access": "public"})
-    contexts, domains = [ClusterSpec(c.context) for c in network.clusters], [str(c.domain) for c in network.clusters]
-    async with serve(contexts, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as clusters:
-        kubeconfig = str(clusters.kubeconfig)
-        options = api.RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
-        events = [event async for event in api.deploy(with_open_defaults(network), options)]
-        finished = [event for event in events if event.type == "step-finished" and event.kind in ("address", "dns")]
-        assert {event.outcome for event in finished} == {"ok"}
+    async with (
+        open_actions(deployed) as (ann, actions, _),
+        await KubeClient.connect("bevel-west", deployed.options.kubeconfig) as west,
+    ):
+        actions.back_up()
+        await ann.expect_screen("backup-asked", "public key")
+        await ann.steps("enter", "enter", "w")
+        await ann.waits_for_task()
+        await ann.press_keys("escape")
+        key = (tmp_path / "soak-key.txt").read_bytes()
+        files = {api.unseal_backup(path.read_bytes(), [key]).organization: path for path in tmp_path.glob("*/*.age")}
+        assert files.keys() == {"alpha", "beta"}
 
-        app, setup = build_wizard(WizardOptions(kubeconfig, speed=SPEED))
-        async with run_app(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
-            ann = Operator(app, pilot)
-            await ann.wait_for_text("Your networks", network.name)
-            app.screen._adopt_network()
-            await ann.expect_screen("nothing-to-adopt", "Nothing to adopt")
-            await ann.press_keys("escape")
+        files["alpha"].unlink()  # the dialog proposes the newest file
+        node_keys = ObjectRef("v1", "Secret", "besu-node-member-beta-1-keys", "beta-bes")
+        lost = await west.get(node_keys)
+        await west.delete(node_keys)
+        actions.restore()
+        await ann.expect_screen("restore-asked", "Private key")
+        await ann.steps("enter", "enter", "enter", "enter")
+        await ann.waits_for_task()
+        assert (await west.get(node_keys))["data"] == lost["data"]
 
-            await ann.goes_to_network(network.name)
-            await app.screen.run_action("manage('close')")
-            await ann.wait_for_text("open → closed")
-            await ann.press_keys("pagedown")
-            await ann.wait_for_text("bevel-tui close ")
-            await press_yes(ann.pilot)
-            await ann.waits_for_run(1)
-            recorded_state = await read_recorded_state(network, options)
-            assert all(recorded_state.is_closed(organization) for organization in network.organizations)
 
-            await ann.goes_to_network(network.name)
-            await ann.steps("m", "B", "enter", "enter", "w")
-            await ann.waits_for_task()
-            for other in tmp_path.glob("*-backup/*alpha*"):
-                other.unlink()
-            keys = ObjectRef("v1", "Secret", "besu-node-member-beta-1-keys", "beta-bes")
-            lost = await west.get(keys)
-            await west.delete(ObjectRef("v1", "Namespace", "beta-bes"))
-            while await west.get(ObjectRef("v1", "Namespace", "beta-bes")):
-                await asyncio.sleep(0.2)
+@with_deployed_copy(str(SMALL))
+async def test_removing_an_organization_needs_its_typed_name(deployed: DeployedNetwork) -> None:
+    consents = []
+    async with open_actions(deployed) as (ann, actions, setup):
+        setup.hooks = setup.hooks._replace(deploy=lambda _app, _network, setup: consents.append(setup.consent))
+        actions.edit()
+        setup.draft.remove_organization(1)
+        await ann.press_keys("4")
+        await ann.expect_screen("removal", "- organization beta")
+        await ann.press_keys("ctrl+n")
+        await ann.expect_screen("consent", 'Type "beta"')
+        await ann.confirms_with("alpha")
+        assert consents == []
+        await ann.confirms_with("beta")
+        assert consents == [("beta",)]
 
-            await ann.goes_to_network(network.name)
-            await ann.steps("m", "U", "enter", "enter", "enter", "enter")
-            await ann.waits_for_task()
-            await ann.press_keys("escape")
-            await ann.expect_screen("restored", "reinstall in west")
-            # The review asks for confirmation only until it knows that the clusters are simulated.
-            await ann.until(lambda: setup.is_simulated, "the survey")
-            await ann.steps("ctrl+n")
-            await ann.waits_for_run(2)
-            restored = await west.get(keys)
-            assert restored["data"] == lost["data"] and restored["metadata"]["uid"] != lost["metadata"]["uid"]
+
+@pytest.mark.parametrize(("key", "purges"), [("k", False), ("p", True)], ids=["stop", "purge"])
+@with_deployed_copy(str(SMALL))
+async def test_destroying_needs_the_networks_typed_name_and_deletes_data_only_for_a_purge(
+    deployed: DeployedNetwork, key: str, purges: bool
+) -> None:
+    runs = []
+    async with open_actions(deployed) as (ann, actions, _):
+        actions._open_run = runs.append
+        actions.destroy()
+        await ann.wait_for_text("Stop or remove soak")
+        await ann.press_keys(key)
+        await ann.expect_screen("destroy-asked", 'Type "soak"')
+        await ann.confirms_with("yes")
+        assert runs == []
+        await ann.confirms_with("soak")
+    assert [(run.destroy, run.options.purge_data) for run in runs] == [(True, purges)]

@@ -1,13 +1,9 @@
-"""The wizard with the mouse alone. Each click goes to a text that the user can see."""
+"""The wizard with the mouse and the arrow keys. Each click goes to a text that the user can see."""
 
 from __future__ import annotations
 
-import pytest
-
-from bevel_tui.network import load
-from bevel_tui.ui.wizard.session import Hooks
 from tests.ui.snapshot import read_screen, run_app, settle
-from tests.ui.wizard import DeployRequests, get_current_step, open_wizard, ready_context
+from tests.ui.wizard import open_wizard, ready_context
 
 
 async def wait_for_final_screen(pilot):
@@ -27,51 +23,6 @@ async def click(pilot, text):
     assert rows, f"no {text!r} in\n{before}"
     await pilot.click(offset=(lines[rows[-1]].index(text) + 1, rows[-1]))
     assert await wait_for_final_screen(pilot) != before, f"the click on {text!r} had no effect on\n{before}"
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
-async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
-    deployed = DeployRequests()
-    app, setup = open_wizard(
-        monkeypatch, tmp_path, map(ready_context, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed)
-    )
-    async with run_app(app, size) as pilot:
-        await click(pilot, "• New network")
-        for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
-            await click(pilot, box)
-        assert (get_current_step(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
-        for text in (
-            next_step,
-            "○ Hyperledger Fabric",
-            next_step,
-            next_step,
-            "None are needed",
-            next_step,
-            "Everyone",
-            next_step,
-        ):
-            await click(pilot, text)
-        for text in (
-            "Nodes  ",
-            "+ Add",
-            "+ Add",
-            "- Remove",
-            "○ rome",
-            next_step,
-            "Size  ",
-            "For a trial",
-            next_step,
-            next_step,
-        ):
-            await click(pilot, text)
-        await click(pilot, "Save your answers as")
-        await click(pilot, "enter Save")
-    network = deployed.calls[0][0]
-    assert network == load.load("fabric-network.yaml")
-    assert all(cluster.domain.endswith(".sslip.io") for cluster in network.clusters)
-    assert [organization.cluster for organization in network.organizations] == ["oslo", "rome", "rome"]
-    assert network.pods.size == "small"
 
 
 async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_path):

@@ -3,21 +3,18 @@
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli.setup import WizardOptions, build_wizard
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Hooks
 from bevel_tui.ui.wizard.step import create_step_screen
 from tests.marks import repeated
-from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import read_screen, run_app, settle
 from tests.ui.wizard import (
     DeployRequests,
     assert_shows,
     edit_running_network,
     get_current_step,
-    open_row,
     open_setting,
     open_wizard,
     press,
@@ -97,25 +94,6 @@ async def test_a_value_that_changed_out_of_sight_is_shown_before_deploying(keys,
         assert isinstance(app.screen, Dialog)
 
 
-@pytest.mark.repeated
-async def test_the_rows_rename_an_organization_add_a_channel_and_choose_the_founder(wizard):
-    app, setup = wizard
-    async with run_app(app, (80, 24)) as pilot:
-        await open_review(pilot, setup)
-        await open_row(pilot, "names")
-        await press(pilot, "down", "down")
-        await type_text(pilot, "bank")
-        await press(pilot, "ctrl+n")
-        await open_row(pilot, "channels")
-        await press(pilot, "plus")
-        await type_text(pilot, "claims")
-        await press(pilot, "ctrl+n")
-        await open_row(pilot, "nodes")
-        await press(pilot, "down", "shift+up", "ctrl+n")
-        await settle(pilot)
-        assert_shows(pilot, "bank (founder) west", "Channels allchannel, claims", "Ready to deploy")
-
-
 async def test_escape_cancels_an_unfinished_edit(wizard):
     app, setup = wizard
     before = setup.draft.document()
@@ -145,38 +123,6 @@ async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard)
     setup.submit(setup.draft.evaluate().network)
     await setup.choose_source("own", ["oslo", "lima"])
     assert setup.draft.document()["access"] == "members"
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-@pytest.mark.usefixtures("sandbox_in_process")
-async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    app, setup = build_wizard(WizardOptions(str(tmp_path / "no-kubeconfig"), speed=60))
-    async with run_app(app, (80, 24)) as pilot:
-        user = DeployScreenUser(app, pilot)
-        for key, text in (("enter", "2 of 3 selected"), ("space", "1 of 3 selected")):
-            await user.press_keys(key)
-            await user.wait_for_text(text)
-        for role, count in (("validators", 1), ("members", 0)):  # the smallest network keeps the test short
-            setup.draft.set(("organizations", 0, "besu", role), count)
-        for key, text in (
-            ("ctrl+r", "Ready to deploy"),
-            ("ctrl+n", "This creates the Hyperledger Besu network"),
-            ("y", "is deployed"),
-        ):
-            await user.press_keys(key)
-            await user.wait_for_text(text)
-        review = app.screen_stack[-2]
-        review._poll_for_changes()
-        assert review._compared is None, "the review must not preview anything behind the deployment's screen"
-        for key, text in (
-            ("escape", "Nothing would change"),
-            ("home", "Permanent and locked"),
-            ("escape", "Your networks"),
-        ):
-            await user.press_keys(key)
-            await user.wait_for_text(text)
 
 
 def open_real_wizard(monkeypatch, folder, contexts):

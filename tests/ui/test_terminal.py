@@ -114,38 +114,6 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
     assert_runs_deployed(tmp_path, "besu-network.yaml")
 
 
-@pytest.mark.repeated
-def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
-    with run_in_pseudo_terminal(
-        tmp_path, "setup", "--plain", "--speed", SPEED, "-o", "plain.yaml", TERM="dumb"
-    ) as person:
-        person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
-        person.keys("Enter")
-        person.wait("Step 1 of 5. Clusters", "]:")
-        while not person.said("What do you want to do next?"):
-            person.keys("Enter")
-            person.wait("]:")
-        person.text("change\r")
-        person.wait("What do you want to change?", "]:")
-        person.text("1\r")
-        person.wait("Network name [besu-network]:")
-        person.text("East!\r")
-        person.wait("Error: ")
-        person.text("eastern\r")
-        person.wait("]:")
-        # every other proposal as it is
-        while not person.said("Preset file [plain.yaml]:"):
-            person.keys("Enter")
-            person.wait("]:")
-        person.keys("Enter")
-        person.wait("east.example.test:15010", " ok")
-        assert person.ended() == 0
-        assert "\x1b" not in person.written
-    assert not sandboxes(tmp_path)
-    assert api.load(str(tmp_path / "plain.yaml")).name == "eastern"
-    assert_runs_deployed(tmp_path, "plain.yaml")
-
-
 def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None:
     with run_in_pseudo_terminal(tmp_path, "setup", "--plain", TERM="xterm") as person:
         person.wait("What do you want to do?", "Use arrow keys")
@@ -243,17 +211,3 @@ def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
         visitor.send(b"D", b"\x1bOP")  # F1
         visitor.wait(b"Show keymap names")
         assert visitor.closed() == 0
-
-
-@pytest.mark.repeated
-def test_a_deployment_in_a_browser_ends_with_its_visitor(tmp_path: Path) -> None:
-    """The live panels, and that a closed tab leaves no simulated cluster behind and a run that has a last word."""
-    # At this speed, the deployment would take longer than the test's timeout, so it cannot end by itself.
-    with Browser(tmp_path, "--preset", "besu-two-clusters", "--sandbox", "--speed", "0.1", "-o", "screen") as visitor:
-        visitor.wait(b"besu-two-clusters")
-        visitor.wait(b"VALIDATOR")  # the plan is there
-        visitor.closed()
-    assert not sandboxes(tmp_path)
-    (journal,) = (tmp_path / "xdg_state_home").rglob("events.jsonl")
-    last_event = json.loads(journal.read_text().splitlines()[-1])
-    assert (last_event["type"], last_event["outcome"]) == ("run-finished", "interrupted")

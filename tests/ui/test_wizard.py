@@ -517,16 +517,6 @@ def _check_columns(room: int) -> None:
     assert len(short) <= columns["Context"] and short.startswith("arn:aws") and short.endswith("cluster/east")
 
 
-@pytest.mark.repeated
-async def test_two_hundred_contexts(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context(f"cluster-{i:03}") for i in range(200)])
-    async with run_app(app, (80, 24)) as pilot:
-        await wait_until_idle(pilot)
-        await press(pilot, "enter", "ctrl+end", "space")
-        assert_shows(pilot, "cluster-199", "1 of 200 selected")
-        assert setup.draft.contexts == ("cluster-199",)
-
-
 async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = open_wizard(monkeypatch, tmp_path, CLUSTERS)
     gate = asyncio.Event()

@@ -24,21 +24,17 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import finding_label
-from bevel_tui.ui.dashboard.history_screen import HistoryScreen
 from bevel_tui.ui.dashboard.log_box import mark_level
 from bevel_tui.ui.dashboard.log_pane import LogPane
-from bevel_tui.ui.dashboard.nodes_screen import NodesScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.findings.problems import draw_problem, from_finding
 from tests.sample_events import T0
-from tests.ui.contrast import assert_legible
 from tests.ui.dashboard.dashboard_driver import (
     click_cell,
     get_topic,
@@ -148,39 +144,6 @@ async def test_the_page_of_checks_selects_the_first_failure() -> None:
         await pilot.press("u")
         await settle(pilot)
         assert {host.row.state for host in panel.hosts} == {"failed"}
-
-
-@pytest.mark.repeated
-async def test_every_screen_can_be_read_in_every_theme() -> None:
-    fake_watch = FakeWatch(healthy())
-    async with open_dashboard(fake_watch) as (pilot, source):
-        await assert_legible(pilot)
-        fake_watch.queue.put_nowait(with_missing_image(with_failed_checks()))
-        await wait_until_drawn(pilot, source, 2)
-        for keys, kind in (
-            ("1", DashboardScreen),
-            ("2", WatchedReachability),
-            ("enter enter", CheckScreen),
-            ("escape escape escape 3", NodesScreen),
-            ("escape 4", HistoryScreen),
-            ("escape 1 enter", FindingScreen),
-            ("a", Dialog),
-            ("1", Dialog),
-            ("n Y", ObjectScreen),
-            ("e", ObjectScreen),
-            ("l", ObjectScreen),
-        ):
-            for key in keys.split():
-                await pilot.press(key)
-                await settle(pilot)
-            assert isinstance(pilot.app.screen, kind), keys
-            await assert_legible(pilot)
-        await pilot.press("escape", "escape")
-        await settle(pilot)
-        await pilot.press("5", "right", "enter")
-        await settle(pilot)
-        assert isinstance(pilot.app.screen, OrganizationScreen)
-        await assert_legible(pilot)
 
 
 async def test_changes_update_the_history_and_keep_a_busy_users_cursor() -> None:

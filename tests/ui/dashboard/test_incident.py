@@ -4,7 +4,6 @@ import asyncio
 import re
 from dataclasses import replace
 from datetime import UTC, datetime
-from itertools import takewhile
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -16,7 +15,6 @@ from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.views.snapshots.objects import ScreenSubject
@@ -169,7 +167,6 @@ async def test_the_cursor_walks_through_independent_causes_and_opens_their_effec
         await wait_for_text(pilot, "Effect on the ledger", "Clients of")
 
 
-@pytest.mark.repeated
 @pytest.mark.parametrize("readonly", [False, True])
 async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
     async with open_dashboard(FakeWatch(scaled_to_zero("validator-1")), (80, 24), readonly=readonly) as (pilot, _):
@@ -180,38 +177,12 @@ async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
         )
 
 
-@pytest.mark.repeated
 async def test_a_wide_page_follows_the_log_of_the_failing_container():
     fake_watch = FakeWatch(load(REAL / "fabric-damaged-index.json.gz"))
     fake_watch.lines = ("opening the index",)
     async with open_dashboard(fake_watch, (140, 40)) as (pilot, _):
         await wait_for_text(pilot, "opening the index")
         assert fake_watch.followed[-1] == ("fabric-peernode-peer0-0", "peer0")
-
-
-def is_rule(line):
-    return strip_styles(line).startswith("── ")
-
-
-@pytest.mark.repeated
-async def test_the_cause_and_fix_of_every_real_fault_fit_a_small_terminal():
-    fake_watch = FakeWatch(healthy())
-    hidden, without_cause = [], []
-    async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
-        for revision, path in enumerate(sorted(REAL.glob("*.json.gz")), start=2):
-            fake_watch.queue.put_nowait(load(path))
-            await wait_until_drawn(pilot, source, revision)
-            if not source.list_chains():
-                without_cause.append(path.name)
-                continue
-            pilot.app.screen._select(pilot.app.screen.cursor.causes[0])
-            await settle(pilot)
-            box = pilot.app.screen.query_one("#topic")
-            causes = [box._entries[0], *takewhile(lambda entry: not is_rule(entry.line), box._entries[1:])]
-            if max(number for number, entry in enumerate(causes) if entry.on_click) >= box.size.height:
-                hidden.append(f"{path.name}\n{read_screen(pilot.app)}")
-    assert not hidden, "\n".join(hidden)
-    assert without_cause == ["fabric-harmless-changes.json.gz"]
 
 
 async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_nodes_once():

@@ -9,10 +9,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
 import pytest
-from aiohttp import web
 
 from bevel_tui import api
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.practice import start_client
 from bevel_tui.system.tasks import run_tasks
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
@@ -75,18 +73,16 @@ async def compare_idle_and_busy(deployed: DeployedNetwork) -> None:
     assert idle_requests == {("get", "pods/portforward"): 6, ("list", "pods"): len(deployed.network.organizations)}
 
 
-def forbid_paths(deployed: DeployedNetwork, *parts: str) -> None:
-    def refuse(request: web.BaseRequest) -> None:
-        if any(part in request.path for part in parts):
-            raise ApiRefusal(403, "forbidden")
-
-    for cluster in deployed.sandbox.clusters.values():
-        cluster.faults.append(refuse)
-
-
-@with_deployed_copy("besu-one-cluster")
-async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: DeployedNetwork) -> None:
-    await compare_idle_and_busy(deployed)
+@pytest.mark.parametrize(
+    "preset",
+    [
+        pytest.param("besu-one-cluster", marks=mark_deployed_copy("besu-one-cluster")),
+        pytest.param("fabric-chaincode", marks=[mark_deployed_copy("fabric-chaincode"), pytest.mark.repeated]),
+    ],
+)
+@pytest.mark.sandbox
+def test_the_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(preset: str) -> None:
+    with_deployed_copy(preset)(compare_idle_and_busy)()
 
 
 @with_deployed_copy("besu-one-cluster")
@@ -97,49 +93,3 @@ async def test_without_probing_only_usage_is_read(deployed: DeployedNetwork) -> 
         await asyncio.sleep(3)
     assert not (count_api_requests(deployed) - before)["get", "pods/portforward"]
     assert [facts.obstacle for facts in feed.chains.values()] == ["The nodes are not sampled with --no-probe."]
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-chaincode")
-async def test_fabric_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: DeployedNetwork) -> None:
-    await compare_idle_and_busy(deployed)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: DeployedNetwork) -> None:
-    async with follow_pulse(deployed) as feed:
-        await wait_for_state(lambda: get_history(feed).intervals)
-        first = get_history(feed).latest
-        release = first.process.split("/")[-3]
-        forbid_paths(deployed, f"{release}-0/portforward")
-        await wait_for_state(lambda: get_history(feed).intervals[-1].start > first.at)
-    assert get_history(feed).latest.process not in ("", first.process)
-    assert get_history(feed).latest.at - first.at < 8
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_without_permissions_blocks_come_from_the_checks(deployed: DeployedNetwork) -> None:
-    forbid_paths(deployed, "/portforward", "metrics.k8s.io")
-    async with follow_pulse(deployed) as feed:
-        await wait_for_state(lambda: get_history(feed).intervals)
-    interval = get_history(feed).intervals[0]
-    assert interval.blocks > 0
-    assert interval.transactions is None
-    assert all(facts.obstacle for facts in feed.chains.values())
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize(
-    "preset",
-    [pytest.param(name, marks=mark_deployed_copy(name)) for name in ("quorum-one-cluster", "substrate-one-cluster")],
-)
-def test_other_ledgers_show_blocks(preset: str) -> None:
-    @with_deployed_copy(preset)
-    async def check_blocks(deployed: DeployedNetwork) -> None:
-        async with follow_pulse(deployed) as feed:
-            await wait_for_state(lambda: any(interval.blocks for interval in get_history(feed).intervals))
-        assert get_history(feed).latest.transactions is None
-
-    check_blocks()

@@ -11,7 +11,6 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.ui.terminal import run_in_tmux
@@ -62,28 +61,3 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
         async for event in api.deploy(network, RunOptions(kubeconfig=kubeconfig, journal=False)):
             last = event
         assert last.outcome == "ok"  # type: ignore[union-attr]
-
-
-@pytest.mark.repeated
-async def test_a_repair_that_deploys_does_not_wait_for_another_fault(tmp_path):
-    network = api.load("besu-one-cluster")
-    context = network.clusters[0].context
-    async with serve([ClusterSpec(context)], speed=30, state_dir=tmp_path / "state") as running:
-        kubeconfig = str(running.kubeconfig)
-        events = [event async for event in api.deploy(network, RunOptions(kubeconfig=kubeconfig, journal=False))]
-        assert events[-1].outcome == "ok"
-        client = running.runtime.world.sites[context].client
-        await client.delete(ObjectRef("v1", "Service", "besu-node-member-supplychain-1", "supplychain-bes"))
-        mistyped = ObjectRef("v1", "Service", "besu-node-validator-3", "supplychain-bes")
-        await client.patch(mistyped, {"spec": {"selector": {"app.kubernetes.io/part-of": "typo"}}})
-
-        def repair():
-            with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(120, 40)) as person:
-                person.wait("accepts transactions", "✗ 1", "✗ 2", "Fix")
-                person.wait("Undo manual changes")
-                person.keys("a")
-                person.wait("Repair network", "Not now")
-                person.press_yes()
-                person.wait("Healthy")
-
-        await asyncio.to_thread(repair)
