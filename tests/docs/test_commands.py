@@ -27,13 +27,13 @@ NOT_HERE = {
     r"bevel-tui deploy \w+-laptop ": "a small cluster: tests/docs/test_laptop_commands.py",
     r"bevel-tui export .*network-yaml": "needs `access: public`: tests/cli/test_network_yaml.py exports one",
     r"bevel-tui export .*alert-rules": "needs monitoring: tests/interop/export/test_alert_rules.py exports one",
-    r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "cloud clusters: tests/docs/test_clusters_page.py",
+    r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "needs the clusters of a cloud provider",
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "needs a ledger other than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/explorer/test_sandbox.py runs both commands",
     r"bevel-tui images ": "it downloads the real charts: tests/operations/deploy/test_needed_images.py",
     r"solc ": "a compiler: the stage has its output",
-    r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
+    r"bevel-tui contract .*--registry": "needs a Fabric network and a registry",
     r"bevel-tui adopt ": "a network that others deployed: tests/interop/adoption deploys some",
     r'set -a; |echo "url = |cast ': "a name in the reader's own DNS",
     r"kubectl .* port-forward |kubectl .* exec besu-node": "needs a running container",
@@ -60,8 +60,8 @@ NOT_HERE = {
     r"bevel-tui .*trade\.yaml --as ": "separate operators: tests/consortium follows the page, and carries bundles by hand",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
-        "minutes for all platforms: tests/control_plane/test_presets.py deploys each platform, "
-        "tests/cli/test_rehearsal.py `--sandbox`, and tests/sandbox/test_shipped_presets.py deploys every preset"
+        "minutes for all platforms: tests/cli/test_rehearsal.py tests `--sandbox`, "
+        "and tests/sandbox/test_shipped_presets.py deploys every preset"
     ),
 }
 #: markers of blocks that other tests run verbatim

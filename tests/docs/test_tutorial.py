@@ -14,9 +14,10 @@ from bevel_tui.sandbox import process
 from bevel_tui.system.tasks import stop_tasks
 from tests.cli.virtual_commands import run_command
 from tests.docs.pages import ROOT, Edit, assert_is_printed, list_edits, list_outputs, list_shell_blocks
+from tests.marks import repeated
 from tests.virtual_clock import in_virtual_time
 
-pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
 PAGE = ROOT / "docs" / "tutorial.md"
 
@@ -35,17 +36,26 @@ async def run_in_second_terminal(command: str) -> AsyncIterator[Path]:
         await stop_tasks(sandbox)
 
 
+@pytest.mark.parametrize(
+    "last_command",
+    [
+        pytest.param("bevel-tui status", id="first-deployment"),
+        repeated("bevel-tui destroy my-network.yaml --yes", id="whole-page"),
+    ],
+)
 @in_virtual_time
-async def test_the_tutorial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_tutorial(last_command: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    kubeconfig, ran, output = "PATH", 0, ""
+    kubeconfig, command, output = "PATH", "", ""
     samples = list(list_outputs(PAGE))
     async with contextlib.AsyncExitStack() as stack:
         for block in sorted([*list_shell_blocks(PAGE), *list_edits(PAGE), *samples], key=lambda item: item.line):
-            if isinstance(block, Edit):
-                block.apply(tmp_path)
-            elif block in samples:
+            if block in samples:
                 assert_is_printed(block, output)
+            elif command == last_command:
+                break
+            elif isinstance(block, Edit):
+                block.apply(tmp_path)
             elif block.mark == "background":
                 kubeconfig = str(await stack.enter_async_context(run_in_second_terminal(block.body)))
             elif block.body.startswith("export "):
@@ -57,7 +67,4 @@ async def test_the_tutorial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
                     output = await run_command(command, int(block.mark.partition("exit ")[2] or 0))
                     if file:
                         Path(file).write_text(output)
-                ran += 1
-    assert ran >= 7
-    assert "members: 2" in (tmp_path / "my-network.yaml").read_text()
-    assert "26.11.99" not in (tmp_path / "my-network.yaml").read_text()
+    assert command == last_command

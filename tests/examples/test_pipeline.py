@@ -2,42 +2,26 @@
 
 from __future__ import annotations
 
-import os
+import contextlib
+import io
+import runpy
 import subprocess
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from tests.deployed import DeployedNetwork, with_deployed_copy
+
 ROOT = Path(__file__).parents[2]
 EXAMPLE = ROOT / "examples" / "pipeline.py"
-PRESET = str(ROOT / "tests" / "faults" / "tiny.yaml")
+PRESET = str(ROOT / "tests" / "faults" / "small.yaml")
 
 
-@pytest.fixture
-def kubeconfig(tmp_path: Path) -> Iterator[str]:
-    """A simulated cluster, context bevel-east."""
-    program = [sys.executable, "-m", "bevel_tui.sandbox", "--contexts=bevel-east", "--speed=50", "--follow-parent"]
-    process = subprocess.Popen(
-        [*program, "--state", str(tmp_path / "sandbox")],
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        text=True,
-    )
-    try:
-        assert process.stdout is not None
-        yield process.stdout.readline().strip()
-    finally:
-        process.terminate()
-        process.communicate(timeout=60)
-
-
-def run(*arguments: str, **environ: str) -> subprocess.CompletedProcess[str]:
+def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         [sys.executable, str(EXAMPLE), *arguments],
         cwd=ROOT,
-        env={**os.environ, **environ},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
@@ -46,16 +30,17 @@ def run(*arguments: str, **environ: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-@pytest.mark.repeated
-@pytest.mark.sandbox
-def test_from_nothing_to_a_report(kubeconfig: str, tmp_path: Path) -> None:
+@with_deployed_copy(PRESET)
+async def test_a_deployed_network_stays_and_gets_a_report(
+    deployed: DeployedNetwork, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("KUBECONFIG", deployed.options.kubeconfig)
+    pipeline = runpy.run_path(str(EXAMPLE))["pipeline"]
     report = tmp_path / "report.html"
-    done = run(PRESET, str(report), KUBECONFIG=kubeconfig)
-    assert done.returncode == 0, done.stderr
-    assert "will change: " in done.stdout
+    with contextlib.redirect_stdout(io.StringIO()) as output:
+        assert await pipeline(PRESET, report) == 0
+    assert output.getvalue().splitlines() == ["nothing to change", f"soak: ok, report in {report}"]
     assert "Simulated" in report.read_text()
-    again = run(PRESET, str(report), KUBECONFIG=kubeconfig)
-    assert (again.returncode, "nothing to change" in again.stdout) == (0, True), again.stdout + again.stderr
 
 
 def test_what_is_wrong_is_told_and_no_traceback(tmp_path: Path) -> None:

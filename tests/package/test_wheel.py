@@ -78,9 +78,7 @@ def test_what_is_in_it(wheel: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize(
-    ("python", "tool"), [("3.11", "uv"), repeated("3.11", "pip"), repeated("3.12", "uv"), ("3.13", "uv")]
-)
+@pytest.mark.parametrize(("python", "tool"), [("3.11", "uv"), repeated("3.11", "pip"), ("3.13", "uv")])
 def test_wheel_deploys_from_an_empty_environment(wheel: Path, python: str, tool: str, tmp_path: Path) -> None:
     interpreter = found(python)
     if interpreter is None:

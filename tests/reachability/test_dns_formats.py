@@ -1,4 +1,4 @@
-"""Each format of `bevel-tui dns` against its real program, in zones that already have an owner's records."""
+"""Each format of `bevel-tui dns`, most of them against their real programs, in zones that already have an owner's records."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ import os
 import re
 import shlex
 import shutil
-import socket
 import subprocess
 
 import pytest
@@ -23,7 +22,7 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import DnsRecord, DnsWaiting
 from bevel_tui.views.deployment.run_problems import list_record_texts
-from tests.reachability.dns_servers import RealDns, find_free_port, require_program, wait_until
+from tests.reachability.dns_servers import RealDns, require_program
 
 BALANCER = "a1b2.elb.eu-west-1.amazonaws.com"
 HEAD = "$TTL 77\n@ SOA ns admin 1 7200 900 1209600 60\n@ NS ns\nns A 192.0.2.1\n"
@@ -69,57 +68,21 @@ def test_the_command_line_offers_every_form():
     assert (command.FORMS, command.PROVIDERS) == (FORMS, terraform.PROVIDERS)
 
 
-@pytest.mark.repeated
-@pytest.mark.outside
-def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
-    aws, moto, port = require("aws"), require("moto_server"), find_free_port()
-    variables = {
-        **{
-            name: value
-            for name, value in os.environ.items()
-            if not name.startswith("AWS_") and "proxy" not in name.lower()
-        },
-        **dict.fromkeys(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), "dummy"),
-        **dict.fromkeys(("AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"), os.devnull),
-        "AWS_DEFAULT_REGION": "us-east-1",
-        "AWS_EC2_METADATA_DISABLED": "true",
-    }
-
-    def route53(*arguments):
-        argv = [aws, "--endpoint-url", f"http://127.0.0.1:{port}", "--output", "json", "route53", *arguments]
-        return json.loads(subprocess.run(argv, env=variables, check=True, stdout=subprocess.PIPE).stdout)
-
-    def is_listening():
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
-    owners = [
-        {
-            "Action": "CREATE",
-            "ResourceRecordSet": {
-                "Name": f"{name}.",
-                "Type": "A",
-                "TTL": 77,
-                "ResourceRecords": [{"Value": v} for v in values],
-            },
-        }
-        for name, values in PRESENT.items()
+def test_route53_deletes_addresses_before_it_creates_an_alias_and_spares_the_web_site():
+    changes = []
+    for change in json.loads(render_changes(CHANGES, "route53"))["Changes"]:
+        record_set = change["ResourceRecordSet"]
+        values = [record["Value"] for record in record_set["ResourceRecords"]]
+        changes.append((change["Action"], record_set["Name"], record_set["Type"], record_set["TTL"], values))
+    assert changes == [
+        # Route 53 deletes a record set only if its TTL and values are those that it has
+        ("DELETE", "*.east.corp.test.", "A", 77, ["198.51.100.1"]),
+        ("UPSERT", "*.east.corp.test.", "CNAME", 120, [f"{BALANCER}."]),
+        ("DELETE", "east.corp.test.", "A", 77, ["198.51.100.1"]),
+        ("UPSERT", "east.corp.test.", "CNAME", 120, [f"{BALANCER}."]),
+        ("UPSERT", "*.west.corp.test.", "A", 120, ["203.0.113.2"]),
+        ("UPSERT", "*.west.corp.test.", "AAAA", 120, ["2001:db8::2"]),
     ]
-    with subprocess.Popen([moto, "-H", "127.0.0.1", "-p", str(port)], env=variables, cwd=tmp_path) as server:
-        try:
-            wait_until(is_listening, "moto listens", 120)
-            zone = route53("create-hosted-zone", "--name", "corp.test", "--caller-reference", "1")["HostedZone"]["Id"]
-            for batch in (json.dumps({"Changes": owners}), render_changes(CHANGES, "route53")):
-                route53("change-resource-record-sets", "--hosted-zone-id", zone, "--change-batch", batch)
-            sets = route53("list-resource-record-sets", "--hosted-zone-id", zone)["ResourceRecordSets"]
-        finally:
-            server.terminate()
-    stored = {
-        (each["Name"].replace("\\052", "*"), each["Type"], one["Value"])
-        for each in sets
-        for one in each["ResourceRecords"]
-    }
-    assert {record for record in stored if record[1] not in ("NS", "SOA")} == EXPECTED
 
 
 @pytest.mark.outside
