@@ -17,7 +17,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.remedy import advise
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import NamespaceStep, Step
 from bevel_tui.text.enumerations import join_names
 
 #: A vote takes effect when more than half of the validators have each proposed a block.
@@ -73,8 +73,10 @@ def _find_missing_votes(ctx: RunContext, leavers: Sequence[ListedLeaver]) -> Ope
 
 
 def _find_removal(ctx: RunContext, leaver: ListedLeaver) -> Step:
-    releases = select_releases(ctx.proposal.removed)
-    return next(step for step in releases if (step.organization, step.release) == leaver.member.node)
+    """Return the step that deletes the leaver's keys: its release, or its namespace if the node is stopped."""
+    own = [step for step in ctx.proposal.removed if step.organization == leaver.member.organization]
+    releases = [step for step in select_releases(own) if step.release == leaver.member.release]
+    return releases[0] if releases else next(step for step in own if isinstance(step, NamespaceStep))
 
 
 def _name_leavers(leavers: Sequence[ListedLeaver]) -> str:

@@ -17,6 +17,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.steps import NamespaceStep
 
 
 class ListedLeaver(NamedTuple):
@@ -32,7 +33,13 @@ def list_unconfirmed_leavers(proposal: ReviewedProposal) -> list[ListedLeaver]:
     facts = proposal.former_state
     if facts is None or "member_reader" not in platform(facts.applied.platform.type).modules:
         return []
-    late = [step for step in select_releases(proposal.removals.late) if step in proposal.removed]
+    # a stopped node has no release to remove, but its keys are deleted with its namespace
+    namespaces = {(step.cluster, step.namespace) for step in proposal.removed if isinstance(step, NamespaceStep)}
+    late = [
+        step
+        for step in select_releases(proposal.removals.late)
+        if step in proposal.removed or (step.cluster, step.namespace) in namespaces
+    ]
     deleted = {(step.organization, step.release) for step in late if proposal.running.is_own(step)}
     leavers = [
         (member, membership)
