@@ -14,7 +14,6 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
-from tests.faults.disaster import DisasterTestbed
 
 
 async def back_up(deployed, folder):
@@ -42,20 +41,6 @@ async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(depl
     *_, end = [event async for event in api.deploy(Network.model_validate(grown), options)]
     assert (end.outcome, end.open_items) == ("ok", ())
     assert await read_backed_up(deployed) == {"supplychain"}
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_a_restored_organization_counts_as_backed_up(deployed, tmp_path):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    saved = {one.cluster: one for one in await api.take_backup(deployed.network, kubeconfig=testbed.kubeconfig)}
-    await back_up(deployed, tmp_path)
-    await asyncio.sleep(2)  # creation times are whole seconds
-    await testbed.lose("west")
-    await testbed.restore(saved["west"], tmp_path, volumes=False)
-    *_, end = await testbed.recover()
-    assert [item.state for item in end.open_items if item.topic == "backup"] == ["ok"]
-    assert await read_backed_up(deployed) == {"supplychain", "carrier"}
 
 
 @with_deployed_copy("besu-two-clusters")

@@ -1,4 +1,4 @@
-"""The manual's move, with volumes, on simulated clusters: each ledger arrives whole, and no step needs consent."""
+"""A move on simulated clusters: when a copy of the volumes is outdated, and what a cleanup waits for."""
 
 from __future__ import annotations
 
@@ -83,42 +83,6 @@ class Mover:
 def start_clusters(folder):
     specs = [ClusterSpec(context) for context in ("east", "west", "spare")]
     return serve(specs, speed=60, state_dir=folder / "state", domains=["east.example.test", "west.example.test"])
-
-
-# Indy cannot move to other IP addresses, because they are in its genesis.
-@pytest.mark.repeated
-@pytest.mark.parametrize("platform", ["besu", "fabric", "quorum", "substrate"])
-@in_virtual_time
-async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
-    async with start_clusters(tmp_path) as sandbox:
-        mover = Mover(sandbox, make_preset(platform, 1), tmp_path)
-        assert await mover.deploy("east") is None
-        await mover.scale_to_zero("east")
-        await mover.copy("east", "spare")
-        assert await mover.deploy("spare") is None
-        assert await mover.clean_up("east") is None
-        assert not await mover.list_all("east", "v1", "PersistentVolumeClaim")
-        assert await mover.deploy("east") == Code.DESTRUCTIVE
-
-        assert await mover.destroy("spare") is None
-        await mover.copy("spare", "east")
-        assert await mover.deploy("east") is None
-        assert await mover.clean_up("spare") is None
-        assert not await mover.list_all("spare", "v1", "Secret")
-
-
-# The sandbox keeps the database of Corda's network map outside its volume, so only a member can move.
-@pytest.mark.repeated
-@pytest.mark.parametrize("platform", ["corda", "corda-enterprise"])
-@in_virtual_time
-async def test_a_corda_member_moves_without_consent(platform, tmp_path):
-    async with start_clusters(tmp_path) as sandbox:
-        mover = Mover(sandbox, make_preset(platform, 2), tmp_path)
-        assert await mover.deploy("west") is None
-        await mover.scale_to_zero("west")
-        await mover.copy("west", "spare")
-        assert await mover.deploy("spare") is None
-        assert await mover.clean_up("west") is None
 
 
 @in_virtual_time

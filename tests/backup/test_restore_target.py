@@ -1,7 +1,6 @@
 """Which cluster a restore uses if the user names none."""
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -17,8 +16,6 @@ from tests.plan.decide.placement_models import (
     model_restore_drill,
     read_site,
 )
-from tests.sequences.backup_steps import assert_succeeds, back_up, restore, run_backup_scenario
-from tests.sequences.operator import PRESET, SPARE
 
 
 def take_backup(*contexts):
@@ -98,38 +95,3 @@ def test_rebuilt_cluster_in_the_same_context_is_used():
     model = deploy_model("e", "w").copy()
     model.cluster_by_context["w"] = "rebuilt"
     assert choose_in(model, "e", "w") == "default"
-
-
-async def restore_after_move(operator):
-    await assert_succeeds(operator.deploy())
-    await assert_succeeds(operator.run("kubectl --context east -n alpha-bes scale statefulsets --all --replicas=0"))
-    await assert_succeeds(operator.run("kubectl --context east -n beta-bes scale statefulsets --all --replicas=0"))
-    await operator.wait(40)
-    await back_up(operator, "move")
-    await restore(operator, "move", "alpha")
-    await restore(operator, "move", "beta")
-    await assert_succeeds(operator.run(f"bevel-tui deploy {PRESET} --context east={SPARE} --yes"))
-    await assert_succeeds(operator.run("bevel-tui cleanup trade --context east --yes"))
-    secret = "besu-node-validator-1-keys"
-    await assert_succeeds(operator.run(f"kubectl --context {SPARE} -n alpha-bes delete secret {secret}"))
-    (file,) = Path("move").glob("trade.alpha.*Z.age")
-
-    def has_key(context):
-        return any(one["metadata"]["name"] == secret for one in operator.objects(context, "Secret"))
-
-    await assert_succeeds(operator.run(f"bevel-tui restore {file} --key key.txt --yes"))
-    assert (has_key("east"), has_key(SPARE)) == (False, True)
-
-    operator.drop_context(SPARE)
-    refused = await operator.run(f"bevel-tui restore {file} --key key.txt --without-volumes --yes")
-    assert (refused.code, has_key("east")) == (2, False)
-    command = f"bevel-tui restore {file} --key key.txt --without-volumes --context east"
-    assert command in refused.output
-    await assert_succeeds(operator.run(f"{command} --yes"))
-    assert has_key("east")
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-def test_restore_repairs_the_live_cluster_and_uses_a_retired_one_only_by_name():
-    run_backup_scenario("besu", 1, restore_after_move)

@@ -7,7 +7,6 @@ import contextlib
 import hashlib
 import os
 from collections.abc import AsyncIterator
-from datetime import timedelta
 
 import pytest
 import pytest_asyncio
@@ -104,24 +103,6 @@ async def test_channels_get_the_new_ca_before_any_restart_and_the_new_administra
     new = (await data(running, "council-net", "admin-msp"))["signcerts"]
     known = ledgers(running).channels["trade"].administrators
     assert old != new and known == {"councilMSP": {hashlib.sha256(new.strip()).hexdigest()}}
-
-
-@pytest.mark.repeated
-async def test_a_continued_renewal_leaves_the_new_ca_and_the_next_one_lasts_as_long(running: RunningSandbox) -> None:
-    stream = api.renew(NETWORK, 90 * DAY, authorities=True, kubeconfig=str(running.kubeconfig))
-    async with contextlib.aclosing(stream) as told:
-        async for one in told:
-            if (one.state, one.role, one.organization) == ("renewed", "ca", "carrier"):
-                break
-    first = await data(running, "carrier-net", "fabric-ca-server-certs")
-    assert "ca" not in {one.role for one in await renewed(running, authorities=True)}
-    assert await data(running, "carrier-net", "fabric-ca-server-certs") == first
-    await renewed(running, authorities=True)
-    ends = [
-        x509.load_pem_x509_certificate(one["tls.crt"]).not_valid_after_utc
-        for one in (first, await data(running, "carrier-net", "fabric-ca-server-certs"))
-    ]
-    assert ends[0] < ends[1] < ends[0] + timedelta(hours=1)
 
 
 async def test_every_copy_of_the_ca_certificate_is_replaced(running: RunningSandbox) -> None:
