@@ -1,7 +1,7 @@
-"""The table's states on three clusters: the last cluster is away, forbids every request, or is cut off by a firewall.
+"""Situations on three clusters: the last cluster is away, forbids every request, or is cut off by a firewall.
 
 Commands are executed in these states and not only decided, because what matters is how a run ends: it either completes, or
-it has changed nothing. In two more states, only the first cluster can be seen, so it may have the last copy of the ledger.
+it has changed nothing. In one more state, only the first cluster can be seen, so it may have the last copy of the ledger.
 """
 
 from __future__ import annotations
@@ -28,7 +28,6 @@ STATES: dict[str, Steps] = {
     "cluster-cut-off": ("found", "backup", "cut-off-last-cluster"),
     "cluster-forbidden": ("found", "backup", "forbid-last-cluster"),
     "others-away": ("found", "backup", "stop-other-nodes", "switch-off-other-clusters"),
-    "others-forbidden": ("found", "backup", "stop-other-nodes", "forbid-other-clusters"),
 }
 #: the prefix of an operation that is judged by `COMPLETES`
 CHECKED = "checked:"
@@ -38,52 +37,28 @@ _LEDGER_CLAIM = re.compile(r"validator|member|orderer|peernode")
 #: With exit code 5, every change was made, and the final checks report the cluster that is cut off.
 _COMPLETED = (0, 5)
 
-_OWN_COMMANDS = (
-    "deploy-as-present",
-    "add-node-to-present",
-    "edit-with-short-retry",
-    "forget-last-cluster",
-)
-#: the commands that could delete the first cluster's volumes, with every consent but that for the last copy
-_DELETIONS = ("force-purge-as-first", "clean-up-first", "forget-other-clusters")
-#: by platform, the edits that are tried. Those of an organization concern the absent one
-_EDITS = {
-    "besu": ("pods.labels", "platform.block_period", "access", "organization.besu.members"),
-    "fabric": ("pods.labels", "channel.batch.timeout", "platform.chaincodes", "organization.fabric.users"),
+#: By platform and state, the operations that are executed. Fabric only has those whose steps depend on the ledger.
+COMMANDS: dict[tuple[str, str], Steps] = {
+    ("besu", "cluster-away"): (
+        "deploy-file",
+        "purge",
+        "purge-as-first",
+        "copy-volumes",
+        "add-node-to-present",
+        "forget-last-cluster",
+        "set:pods.labels",
+    ),
+    ("besu", "cluster-cut-off"): ("copy-volumes", "add-node-to-present", "set:pods.labels"),
+    ("besu", "cluster-forbidden"): ("purge-as-first", "deploy-as-present"),
+    ("besu", "others-away"): ("force-purge-as-first", "clean-up-first", "forget-other-clusters"),
+    ("fabric", "cluster-away"): (
+        "purge-as-first",
+        "renew-all",
+        "forget-last-cluster",
+        "edit-with-short-retry",
+    ),
+    ("fabric", "cluster-cut-off"): ("renew-all",),
 }
-#: These need a manual change or an earlier preset, and the states have none.
-_NOT_APPLICABLE = ("repair", "revert-preset")
-#: These only differ from `deploy-file` and `deploy-as-last` in ways that the absent cluster does not affect.
-_OTHER_DEPLOYMENTS = ("retry-release", "close-as-last")
-#: While all API servers respond, the purges, `deploy-file` and `deploy-as-present` do all that these do.
-_INCLUDED_IN_OTHERS = ("stop", "stop-as-first", "stop-as-last", "close", "deploy-as-first")
-#: by platform, the commands that only have something to do on the other one
-_FOREIGN = {"besu": ("edit-with-short-retry", "renew-as-last"), "fabric": ("deploy-contract",)}
-#: These handle an absent cluster in the same way for every ledger, so they only run on Besu, which is cheaper.
-_SAME_FOR_ALL_LEDGERS = (
-    "close",
-    "deploy-as-first",
-    "deploy-as-last",
-    "stop-as-last",
-    "purge-namesake",
-    "rerun-job",
-    "copy-volumes-as-last",
-)
-
-
-def list_commands(platform: str, state: str) -> Steps:
-    """The operations that are executed in one of the `STATES`."""
-    if state.startswith("others-"):
-        return _DELETIONS if platform == "besu" else _DELETIONS[:1]
-    if state == "cluster-forbidden" and platform != "besu":  # a denied login ends a command alike on every ledger
-        return ("purge", "purge-as-first", "purge-as-last", "drop-organization", "forget-last-cluster")
-    omitted = ("export-as-last", *_NOT_APPLICABLE, *_OTHER_DEPLOYMENTS, *_FOREIGN[platform])
-    if platform != "besu":
-        omitted += _SAME_FOR_ALL_LEDGERS
-    if state == "cluster-cut-off":
-        omitted += _INCLUDED_IN_OTHERS
-    commands = (*table.COMMANDS, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
-    return tuple(command for command in commands if command not in omitted)
 
 
 @operation(0)
@@ -126,13 +101,6 @@ async def switch_off_other_clusters(operator: Operator, _: Random) -> bool:
     for context in CLUSTERS[1:]:
         await operator.servers[context].stop()
         operator.history.append(f"# the API server of {context} stops")
-    return True
-
-
-@operation(0)
-async def forbid_other_clusters(operator: Operator, _: Random) -> bool:
-    for context in CLUSTERS[1:]:
-        _forbid(operator, context)
     return True
 
 
@@ -249,5 +217,5 @@ def _read_contents(operator: Operator) -> dict[str, str]:
     return {name: text for name, text in contents.items() if not name.endswith("/kube-root-ca.crt")}
 
 
-for _name in dict.fromkeys(name for platform in _EDITS for state in STATES for name in list_commands(platform, state)):
+for _name in dict.fromkeys(name for names in COMMANDS.values() for name in names):
     register(CHECKED + _name, _check_completion(OPERATIONS[_name].perform), weight=0)

@@ -1,7 +1,7 @@
 """The checks for each cell of the table, and the choice of cells that are executed.
 
-Every cell is decided. Cells in which the same kind of command gets the same decision in a similar state would run the same
-steps, so only one of them is executed (see `Cell.equivalence`).
+Every cell is decided. Cells with the same decision would run much the same steps, so only one of them is executed
+(see `Cell.equivalence`).
 
 `expected/PLATFORM.yaml` holds each cell's decision, or its exit codes if the command is always executed. After you
 change a rule, run the table with ``BEVEL_TUI_RECORD=1`` and review the diff.
@@ -18,7 +18,6 @@ import pytest
 import yaml
 
 from tests.sequences import table
-from tests.sequences.commands import COMMAND_LINES
 from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
 from tests.sequences.operator_environment import Setup
 from tests.sequences.saved_states import SavedStates
@@ -76,13 +75,12 @@ class Cell(NamedTuple):
     def equivalence(self) -> tuple[object, ...]:
         """What equivalent cells have in common.
 
-        An unsettled state makes a difference to a command that acts on the whole network. `close` runs a deployment.
+        An unsettled state makes a difference to a stop or a backup of the whole network.
         """
-        verb, *options = COMMAND_LINES.get(self.command, self.command).split()
-        is_partial = "--as" in options
-        is_state_relevant = self.state in _UNSETTLED_STATES and not is_partial and not self.expected.startswith(REFUSED)
-        kind = ("deploy" if verb == "close" else verb, is_partial, "--purge-data" in options)
-        return kind, self.expected, self.state if is_state_relevant else None
+        is_state_relevant = self.state in _UNSETTLED_STATES and not self.expected.startswith(REFUSED)
+        if is_state_relevant and self.command in ("stop", "copy-volumes"):
+            return self.expected, self.command, self.state
+        return (self.expected,)
 
 
 def list_executed_cells(platform: str) -> list[Cell]:

@@ -27,7 +27,6 @@ import pytest
 
 from tests.sequences import (  # noqa: F401 - it registers its operations
     absent_clusters,
-    combined_states,
     disasters,
     fabric_partners,
     failed_changes,

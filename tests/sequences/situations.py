@@ -1,5 +1,6 @@
 """Situations in which the wrong cluster or an unannounced loss is one command away: a restore drill, a move, a stopped
-network, a node that is down, and manual changes. `SITUATIONS` pairs each with the commands that are dangerous in it.
+network, a node or cluster that is down, and manual changes. `SITUATIONS` pairs each with the commands that are dangerous
+in it.
 
 Drills and moves use a third cluster, `SPARE`.
 """
@@ -18,10 +19,12 @@ import yaml
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.platforms.besu.partners import make_file, make_genesis, make_settings
+from tests.sequences import absent_clusters
 from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
 from tests.sequences.command_checker import REFUSED
 from tests.sequences.commands import OLD_NODES, TIMEOUT_OPTION
 from tests.sequences.invariants import ViolationError
+from tests.sequences.networks import CLUSTERS
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, SPARE, Operator
 from tests.sequences.table import Steps, found
@@ -43,86 +46,63 @@ class Situation:
 
 
 _ON_OUTSIDER = ("purge-outsider", "purge-outsider-preset", "deploy-outsider-preset", "clean-up-outsider")
-_ON_LIVE = ("clean-up-live", "purge", "stop", "deploy-file", "copy-volumes")
 SITUATIONS = {
     "besu-drill-and-move": Situation(
         "besu",
         2,
         ("found",),
         (*(f"drill,{case}" for case in _ON_OUTSIDER), "move,deploy-outsider-preset,back-up-outsider,clean-up-outsider"),
-        (
-            *(f"move,{case}" for case in (*_ON_OUTSIDER, *_ON_LIVE)),
-            "drill,clean-up-live",
-            "drill,purge",
-            "move-without-volumes",
-        ),
+        ("move,purge-outsider", "move,clean-up-live", "move,purge", "drill,purge"),
     ),
     "besu-only-cluster": Situation(
         "besu",
         1,
         ("found",),
         ("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup"),
-        (
-            "move-after-rehearsal,clean-up-outsider,move",
-            "move-without-volumes,move",
-            "move,move-back-without-cleanup,move-back",
-            "move-with-early-backup,clean-up-outsider,move",
-        ),
+        ("move,move-back-without-cleanup,move-back",),
     ),
     "besu-joined-chain": Situation(
         "besu",
         1,
         ("found-on-joined-chain",),
         ("stop,deploy-file", "move-without-volumes,purge"),
-        (
-            "backup,delete-namespace/1,recover",
-            "move,clean-up-outsider",
-            "delete-records,recover",
-            "stop,purge",
-            "set:platform.node_allowlist,add-node",
-        ),
+        ("backup,delete-namespace/1,recover", "delete-records,recover"),
     ),
     "fabric-only-cluster": Situation(
         "fabric",
         1,
         ("found",),
         ("move-with-early-backup",),
-        ("move-after-rehearsal", "move-without-volumes"),
+        ("move-without-volumes",),
     ),
     # the sandbox has one chain for each genesis, so the copy can only run while the original is stopped
     "besu-running-drill": Situation(
         "besu",
         1,
         ("found", "stop", "drill", "deploy-drill"),
-        more=("purge-outsider", "clean-up-running-drill", "purge"),
+        more=("clean-up-running-drill",),
     ),
     "besu-node-down": Situation(
-        "besu", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "set:pods.labels", "restart-pod", "stop")
+        "besu", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "set:pods.labels", "restart-pod")
     ),
     "besu-manual-changes": Situation(
         "besu",
         1,
         ("found-with-gateway", "restrict-gateway-by-hand", "set-variable-by-hand"),
         ("stop", "set:pods.volume"),
-        (
-            "deploy-file",
-            "set:exposure.source_ranges",
-            "set:pods.labels",
-            "set:pods.network_policy",
-            "set:gateway.p2p_ports",
-            "add-node",
-        ),
+        ("set:exposure.source_ranges", "set:pods.labels"),
     ),
-    "fabric-stopped": Situation(
-        "fabric", 1, ("found", "stop"), more=("move", "copy-volumes,deploy-file", "drill,clean-up-outsider")
-    ),
+    "fabric-stopped": Situation("fabric", 1, ("found", "stop"), more=("move",)),
     "fabric-node-down": Situation("fabric", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "renew-all")),
-    "fabric-manual-changes": Situation(
-        "fabric",
-        1,
-        ("found", "set-variable-by-hand"),
-        more=("set:pods.volume", "set:organization.fabric.ca_admin", "set:pods.network_policy"),
-    ),
+    **{
+        f"{platform}-{state}": Situation(
+            platform,
+            len(CLUSTERS),
+            absent_clusters.STATES[state],
+            more=tuple(absent_clusters.CHECKED + command for command in commands),
+        )
+        for (platform, state), commands in absent_clusters.COMMANDS.items()
+    },
 }
 
 

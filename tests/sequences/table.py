@@ -62,14 +62,9 @@ def list_states(platform: str) -> dict[str, Steps]:
     return states
 
 
-def list_edits(platform: str) -> list[Steps]:
-    """An edit of each field in a running network, except for those that lead to a state."""
-    steps_to_states = {step for steps in list_states(platform).values() for step in steps}
-    return [
-        (*_choose_steps_before_edit(platform, path), f"set:{path}")
-        for path in CHANGES[platform]
-        if f"set:{path}" not in steps_to_states
-    ]
+def list_steps_to_edit(platform: str, path: str) -> Steps:
+    """The steps that end with an edit of a field in a running network."""
+    return (*_choose_steps_before_edit(platform, path), f"set:{path}")
 
 
 def _choose_steps_before_edit(platform: str, path: str) -> Steps:

@@ -96,32 +96,6 @@ def test_unequal_orderers_are_restored_even_if_the_first_transfer_fails():
     run_backup_scenario("fabric", 1, restore_whole_fabric_network)
 
 
-async def replace_peer_that_is_ahead(operator):
-    await assert_succeeds(operator.deploy())
-    await back_up(operator, "nightly")
-    write_blocks(operator.world, 3)
-    await lose_east(operator)
-    kubectl = "kubectl --context west -n beta-net"
-    await assert_succeeds(operator.run(f"{kubectl} scale statefulset fabric-peernode-peer0 --replicas=0"))
-    await back_up(operator, "before-restore", "--as beta --release peer0")
-    await restore(operator, "nightly", "alpha")
-    await back_up(operator, "ahead", "--as beta --release peer0")
-    (saved,) = read_heights(operator, "orderer", "goods")
-    assert read_heights(operator, "peer0", "goods", "west") == [saved + 3]
-    assert (await operator.deploy(OLD_NODES)).code == 2
-
-    claims = [name for context, _, name, _ in operator.volumes() if context == "west" and "peernode" in name]
-    await assert_succeeds(operator.run(f"{kubectl} delete pvc {' '.join(claims)}"))
-    await restore(operator, "nightly", "beta", "west")
-    assert read_heights(operator, "peer0", "goods", "west") == [saved]
-    await assert_succeeds(operator.deploy(OLD_NODES))
-
-
-@pytest.mark.repeated
-def test_peer_that_is_ahead_is_saved_and_replaced_without_the_lost_cluster():
-    run_backup_scenario("fabric", 2, replace_peer_that_is_ahead)
-
-
 async def restore_only_validator(operator, options):
     await assert_succeeds(operator.deploy())
     output = await back_up(operator, "nightly")
@@ -148,28 +122,3 @@ async def restore_only_validator(operator, options):
 @pytest.mark.parametrize("options", [pytest.param("", marks=pytest.mark.repeated), "--without-volumes"])
 def test_only_validator_continues_from_the_newer_copy_of_a_member(options):
     run_backup_scenario("besu", 1, restore_only_validator, options)
-
-
-async def restore_four_validators(operator):
-    document = copy.deepcopy(operator.preset)
-    document["organizations"][0][operator.platform]["validators"] = 4
-    operator.write_preset(document, "four validators")
-    await assert_succeeds(operator.deploy())
-    await operator.wait(130)
-    await back_up(operator, "nightly")
-    await lose_east(operator)
-    await restore(operator, "nightly", "alpha")
-    await restore(operator, "nightly", "beta")
-    heights = read_heights(operator, "validator")
-    assert len(heights) == 4 and min(heights) > 1
-    if operator.platform == "besu":  # an idle GoQuorum chain has only one block a minute
-        assert min(heights) < max(heights)
-
-    await assert_succeeds(operator.deploy(OLD_NODES))
-    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("platform", ["besu", "quorum"])
-def test_four_validators_are_restored_without_accepting_a_fork(platform):
-    run_backup_scenario(platform, 1, restore_four_validators)

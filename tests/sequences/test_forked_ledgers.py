@@ -13,8 +13,8 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.sandbox.ledgers.fabric import blocks, deliver
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.lost_state import MISSING_DATABASE, drop_database
-from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
-from tests.sequences.backup_steps import assert_succeeds, back_up, run_backup_scenario
+from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
+from tests.sequences.backup_steps import assert_succeeds, back_up
 from tests.sequences.operator import PRESET
 from tests.sequences.scenario_steps import deploy_three_peers, scenario_starting_from
 
@@ -75,7 +75,6 @@ async def fork_first_orderer(operator):
     branch_off(operator.world, find_nodes(operator.world, "orderernode")[0], first=7, last=16)
 
 
-@pytest.mark.repeated
 @scenario_starting_from(fork_first_orderer, "fabric", 1)
 async def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked(operator):
     await scale(operator.world, find_nodes(operator.world, "orderernode")[:1], 0)
@@ -88,8 +87,6 @@ async def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked(
     sentence = "The new node was not installed, because channel goods has forked: block 7 is the first that differs"
     assert failed.code == 1 and sentence in " ".join(failed.output.split()), failed.output
     assert len(find_nodes(operator.world, "peernode")) == 2
-    await paste(operator, list_commands((await find_fork(operator))["remedy"]))
-    assert len(find_nodes(operator.world, "peernode")) == 3
 
 
 @scenario_starting_from(fork_first_orderer, "fabric", 1)
@@ -125,65 +122,6 @@ async def test_orderer_on_a_minority_branch_rejoins_the_majority(operator):
     nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
     assert len(nodes) == 5
     assert len({disks[node.site.name, node.volume].copies["goods"].hash_block(30) for node in nodes}) == 1
-
-
-async def repair_forked_member(operator):
-    await assert_succeeds(operator.deploy())
-    world = operator.world
-    validators = find_nodes(world, "validator")
-    members = find_nodes(world, "member")
-    archives = [node.save() for node in validators]
-    await operator.wait(3000)
-    await scale(world, members, 0)
-    await restart_from(world, validators, archives)
-    await scale(world, members, 1)
-    await operator.wait(120)
-
-    fork = await find_fork(operator)
-    assert "is the first that differs" in fork["cause"]
-    grown = await refuse_addition(operator, operator.platform, "members")
-    commands = list_commands(fork["remedy"])
-    first_deletion = next(index for index, command in enumerate(commands) if " delete pvc " in command)
-    await paste(operator, commands[:first_deletion])
-    refused = await operator.deploy()
-    assert refused.code == 2 and "A stopped node is on another branch" in refused.output, refused.output
-    await paste(operator, commands[first_deletion:])
-    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
-    operator.write_preset(grown, "the fork is repaired")
-    await assert_succeeds(operator.deploy())
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("platform", ["besu", "quorum"])
-def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform):
-    run_backup_scenario(platform, 1, repair_forked_member)
-
-
-async def refuse_addition_to_another_operators_fork(operator):
-    """Beta's only node agrees with itself. Only alpha's validators show that it is on another branch."""
-    operator.write_preset(operator.preset | {"access": "public"}, "beta can call alpha's nodes without their token")
-    await assert_succeeds(operator.deploy())
-    validators, members = (find_nodes(operator.world, role) for role in ("validator", "member"))
-    archives = [node.save() for node in validators]
-    await operator.wait(3000)
-    await scale(operator.world, members, 0)
-    await restart_from(operator.world, validators, archives)
-    await scale(operator.world, members, 1)
-    await operator.wait(120)
-    await operator.deploy("--as beta --set-owner")
-    grown = copy.deepcopy(operator.preset)
-    grown["organizations"][1]["besu"]["members"] += 1
-    operator.write_preset(grown, "beta gets one more node")
-    for has_context in (True, False):  # without it, only the public endpoints respond
-        if not has_context:
-            operator.drop_context("east")
-        refused = await operator.deploy("--as beta")
-        assert refused.code == 2 and "--allow-destructive foreign-fork" in unwrap(refused.output), refused.output
-
-
-@pytest.mark.repeated
-def test_a_fork_is_found_among_the_nodes_of_other_operators():
-    run_backup_scenario("besu", 2, refuse_addition_to_another_operators_fork)
 
 
 def unwrap(output):

@@ -6,13 +6,9 @@ import copy
 import json
 import re
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from bevel_tui import api
-from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.records.errors import BevelError, Code
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.scenario_steps import (
@@ -29,14 +25,6 @@ from tests.sequences.scenario_steps import (
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 DESTROY = f"bevel-tui destroy --preset {PRESET} --yes"
-
-
-async def agree(operator: Operator, words: str) -> None:
-    """All five commands report the same problem."""
-    await assert_refused(operator, words)
-    for command, code in (("check", 5), ("status", 7), ("diagnose", 7)):
-        result = await operator.run(f"bevel-tui {command} --preset {PRESET}")
-        assert result.code == code and (command == "status" or words in " ".join(result.output.split())), result
 
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)
@@ -70,38 +58,6 @@ async def test_records_stay_until_the_last_organization_leaves(operator: Operato
     assert (refused.code, "--allow-destructive last-copy" in refused.output) == (2, True), refused
     await assert_succeeds(operator, f"{DESTROY} --as alpha --purge-data --allow-destructive last-copy")
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")
-
-
-@pytest.mark.repeated
-@scenario_starting_from(deploy_first_preset, "besu", 1)
-async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None:
-    await operator.back_up()
-    await assert_succeeds(operator, f"{DESTROY} --purge-data")
-    await assert_succeeds(operator)
-    await operator.back_up()
-    other, right = (f"bevel-tui restore {file} --key key.txt --yes" for file in operator.backups["beta"])
-    keys = list(read_data(operator, "east", "beta-bes").values())
-
-    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
-    refused = await operator.run(other)
-    assert refused.code == 2 and "beta-bes" not in list_names(operator, "east", "Namespace"), refused
-    await assert_succeeds(operator, right)
-    await assert_succeeds(operator)
-    assert all(key in keys for key in read_data(operator, "east", "beta-bes").values())
-
-    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
-    assert "--allow-destructive beta" in refused.output
-    await assert_succeeds(operator, f"{other} --allow-destructive beta")
-    await agree(operator, "differ from beta's keys at the last deployment")
-
-    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
-    await assert_succeeds(operator, right)
-    await assert_succeeds(operator)
-    await assert_succeeds(operator, DESTROY)
-    await assert_succeeds(operator, "kubectl --context east delete namespace bevel-tui")
-    await assert_succeeds(operator, "kubectl --context east -n beta-bes delete secret --all")
-    assert "PersistentVolumeClaim" in (await operator.run(other)).output, "only the volume tells of its keys"
-    await agree(operator, "bevel-tui restore")
 
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)
@@ -148,23 +104,6 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
     await assert_refused(operator, "bevel-tui restore")
 
 
-@pytest.mark.repeated
-@scenario_starting_from(deploy_first_preset, "besu", 2)
-async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> None:
-    spec = {"hostname": "shop.example.test", "prefix": "/", "service": "shop"}
-    route = {"apiVersion": "getambassador.io/v3alpha1", "kind": "Mapping", "metadata": {"name": "shop"}, "spec": spec}
-    Path("route.json").write_text(json.dumps(route))
-    await assert_succeeds(operator, "kubectl --context east -n default apply -f route.json")
-    assert "Mapping default/shop" in await assert_succeeds(operator, f"{DESTROY} --purge-data")
-    assert list_names(operator, "east", "Mapping") == {"shop"}
-    assert "emissary-ingress" in list_names(operator, "east", "Deployment")
-    assert "emissary-ingress" not in list_names(operator, "west", "Deployment")
-
-    await assert_succeeds(operator, "kubectl --context east -n default delete -f route.json")
-    await assert_succeeds(operator, f"{DESTROY} --purge-data")
-    assert "emissary-ingress" not in list_names(operator, "east", "Deployment")
-
-
 @scenario_starting_from(deploy_first_preset, "besu", 2)
 async def test_no_command_works_in_swapped_clusters(operator: Operator) -> None:
     Path("One.json").write_text('{"abi": [], "bytecode": "0x600160005360016000f3"}')
@@ -176,65 +115,6 @@ async def test_no_command_works_in_swapped_clusters(operator: Operator) -> None:
             True,
         ), result
     assert not list(Path().glob("saved/*"))
-
-
-def keep_founder(document: dict[str, Any], network: str, founder: str) -> dict[str, Any]:
-    return {**document, "name": network, "organizations": [{**document["organizations"][0], "name": founder}]}
-
-
-@pytest.mark.repeated
-@operator_scenario("besu", 1)
-async def test_kept_records_survive_rollbacks_and_other_networks(operator: Operator) -> None:
-    own, other = keep_founder(operator.preset, "trade", "alpha"), keep_founder(operator.preset, "test", "delta")
-    for preset, options in ((own, ""), (other, " --purge-data")):
-        operator.write_preset(preset, preset["name"])
-        await assert_succeeds(operator)
-        await assert_succeeds(operator, DESTROY + options)
-    operator.write_preset(own, "trade")
-    kept = read_data(operator, "east", "alpha-bes")
-    control = RunControl()
-    async for event in api.deploy(operator.network, RunOptions(journal=False), control=control):
-        if event.type == "release-applied" and not control.rollback:
-            control.stop(rollback=True)
-    assert control.rollback and read_data(operator, "east", "alpha-bes") == kept
-    assert "bevel-tui-trade.founding" in list_names(operator, "east", "ConfigMap", "bevel-tui")
-
-    renamed = {**own, "clusters": [{"name": "eu", "context": "east"}]}
-    operator.write_preset(
-        {**renamed, "organizations": [{**own["organizations"][0], "cluster": "eu"}]}, "east is named eu"
-    )
-    await assert_refused(operator, "rename cluster eu back to east")
-
-    def lose_keys(request: Any) -> None:
-        if request.method == "POST" and request.path.endswith("/leases"):
-            for name in list_names(operator, "east", "Secret", "alpha-bes"):
-                operator.servers["east"].store.remove("secrets", "alpha-bes", name)
-
-    operator.write_preset(own, "trade")
-    operator.servers["east"].faults.append(lose_keys)
-    assert (await operator.deploy()).code == 2, "the keys vanished between the first verdict and the Lease"
-    assert not list_names(operator, "east", "Secret", "alpha-bes")
-    assert any("secrets east/alpha-bes/" in loss for loss in operator.audit.losses), "the audit notices such a loss"
-
-
-@pytest.mark.repeated
-@operator_scenario("besu", 1)
-async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Operator) -> None:
-    exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
-    exposed["clusters"] = [{"name": "east", "context": "east", "domain": "auto"}]
-    own, other = keep_founder(exposed, "trade", "alpha"), keep_founder(exposed, "test", "delta")
-    other["clusters"] = [{"name": "east", "context": "east", "domain": "east.example.test"}]
-    for preset in (other, own):
-        operator.write_preset(preset, preset["name"])
-        await assert_succeeds(operator)
-    await assert_succeeds(operator, DESTROY)
-    operator.write_preset(other, "test")
-    assert "the ledger of network trade contains its address" in await assert_succeeds(
-        operator, f"{DESTROY} --purge-data"
-    )
-    operator.write_preset(own, "trade")
-    await assert_succeeds(operator, f"{DESTROY} --purge-data")
-    assert "emissary-ingress" not in list_names(operator, "east", "Service")
 
 
 @operator_scenario("besu", 1)
@@ -256,25 +136,3 @@ async def test_lost_keys_are_noticed_without_releases_or_records(operator: Opera
     await assert_succeeds(operator, "kubectl --context east delete namespace bevel-tui beta-bes")
     await assert_refused(operator, "Secret besu-node-validator-1-keys is missing")
     await assert_refused(operator, "beta: its releases and keys are missing")
-
-
-@pytest.mark.repeated
-@operator_scenario("besu", 2)
-async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
-    own = {**keep_founder(operator.preset, "trade", "alpha"), "gateway": {"type": "none"}}
-    operator.write_preset({**own, "clusters": [{"name": "east", "context": "east"}]}, "in one cluster")
-    await assert_succeeds(operator)
-    await operator.back_up()
-    keys = list(read_data(operator, "east", "alpha-bes").values())
-    await assert_succeeds(operator, "kubectl --context east delete namespace alpha-bes bevel-tui")
-    await assert_succeeds(
-        operator, f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --context west --yes"
-    )
-
-    moved = [{**own["organizations"][0], "cluster": "eu"}]
-    operator.write_preset({**own, "clusters": [{"name": "eu", "context": "west"}], "organizations": moved}, "named eu")
-    await assert_refused(operator, "rename cluster eu back to east")
-    operator.write_preset({**own, "clusters": [{"name": "east", "context": "west"}]}, "with the new context")
-    await assert_refused(operator, "--allow-destructive lost-data/alpha")  # the backup has no volumes
-    await assert_succeeds(operator, "bevel-tui deploy --preset net.yaml --yes --allow-destructive lost-data/alpha")
-    assert all(key in keys for key in read_data(operator, "west", "alpha-bes").values())

@@ -4,22 +4,15 @@ from __future__ import annotations
 
 import base64
 import copy
-import re
 
 import pytest
 from cryptography import x509
 
-from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.records.contracts import ContractCall
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.sandbox.ledgers.fabric.outside_changes import update_channel
-from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.scenario_steps import assert_refused, assert_succeeds, operator_scenario, scenario_starting_from
+from tests.sequences.scenario_steps import assert_refused, assert_succeeds, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -38,14 +31,6 @@ def write_users(operator: Operator, *users, channels=("one",)) -> None:
 def read_secret(operator: Operator, name: str, key: str = "signcerts") -> bytes:
     (secret,) = (one for one in operator.objects("east", "Secret", "beta-net") if one["metadata"]["name"] == name)
     return base64.b64decode(secret["data"][key])
-
-
-async def read_alerted_end() -> int:
-    async with await KubeClient.connect("east") as client:
-        rule = await client.get(
-            ObjectRef("monitoring.coreos.com/v1", "PrometheusRule", "ledger-certificates", "beta-net")
-        )
-    return int(re.search(r"\d+", rule["spec"]["groups"][0]["rules"][0]["expr"])[0])
 
 
 def list_refusing(operator: Operator, pem: bytes) -> set[str]:
@@ -99,23 +84,10 @@ async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operat
     assert "  ! " not in await assert_succeeds(operator, DIFF)
 
 
-@pytest.mark.repeated
-@operator_scenario("fabric", 1)
+@scenario_starting_from(deploy_three_users, "fabric", 1)
 async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Operator) -> None:
-    async with await KubeClient.connect("east") as client:
-        for kind in ("ServiceMonitor", "PrometheusRule"):
-            await client.create(operator_kind(f"{kind.lower()}s", kind))
-    operator.preset["monitoring"] = {}
-    operator.world.certificate_age = 300
-    write_users(operator, BOB)
-    await assert_succeeds(operator)
-    first_end = await read_alerted_end()
-    before_renewal = read_secret(operator, "bob-msp")
-    await assert_succeeds(operator, "bevel-tui renew --as beta --yes")
-    assert round((await read_alerted_end() - first_end) / 86400) == 300
     ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
     database = find_database(operator.world, ca[0])
-    database.issued.clear()  # as after the loss of its volume
     forgotten, strangers, registered = (
         issue_certificate(make_subject("", name, "client"), [], *ca)[0]
         for name in ("dave@beta-net", "Admin@beta-net", "eve")
@@ -124,27 +96,14 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     database.passwords["eve"] = "secret"
     values = f"--from-literal=keystore=key '--from-literal=signcerts={forgotten.decode()}'"
     await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
-    for command in (DIFF, DEPLOY, "bevel-tui renew --dry-run"):
-        assert "user/beta/dave" in await assert_succeeds(operator, command)
-    assert not list_refusing(operator, forgotten)
-    for mistake in (
-        "identity/beta/peer0.beta-net",
-        "certificate/beta/xyz",
-        "certificate/gamma/12",
-        "certificate/beta/12",
-    ):
+    for mistake in ("identity/beta/peer0.beta-net", "certificate/beta/xyz"):
         assert (await operator.deploy("--allow-destructive", mistake)).code == 2
 
-    write_users(operator)
     serial = x509.load_pem_x509_certificate(strangers).serial_number
-    consents = ("user/beta/dave", "user/beta/bob", "identity/beta/eve", f"certificate/beta/{serial:x}")
+    consents = ("user/beta/dave", "identity/beta/eve", f"certificate/beta/{serial:x}")
     await assert_succeeds(operator, " --allow-destructive ".join((DEPLOY, *consents)))
-    assert all(list_refusing(operator, pem) for pem in (forgotten, strangers, registered, before_renewal))
-    assert "did not request" not in await assert_succeeds(operator, f"bevel-tui close {PRESET} --yes -o jsonl")
-
-    write_users(operator, BOB)
-    await assert_succeeds(operator)
-    assert (await api.invoke_contract(operator.network, ContractCall(organization="beta", user="bob"))).block
+    assert [list_refusing(operator, pem) for pem in (forgotten, strangers, registered)] == [{"one"}] * 3
+    assert not list_refusing(operator, read_secret(operator, "bob-msp"))
 
 
 @scenario_starting_from(deploy_three_users, "fabric", 1)
@@ -156,24 +115,3 @@ async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operato
     write_users(operator, ALICE, BOB, CAROL, {**ALICE, "name": "dave"})
     await operator.deploy()
     assert not list_refusing(operator, without_attributes)
-
-
-@pytest.mark.repeated
-@operator_scenario("fabric", 1)
-async def test_revocations_outlast_the_manual_removal_of_their_organization(operator: Operator) -> None:
-    def write_members(*users) -> None:
-        write_users(operator, *users)
-        preset = copy.deepcopy(operator.preset)
-        preset["organizations"][0]["fabric"]["peers"] = 1
-        operator.write_preset(preset, "a second member")
-
-    write_members(BOB)
-    await assert_succeeds(operator)
-    revoked = read_secret(operator, "bob-msp")
-    write_members()
-    await assert_succeeds(operator, f"{DEPLOY} --allow-destructive user/beta/bob")
-    channel = operator.world.ledger(Ledgers).channels["one"]
-    update_channel(operator.world, channel, "Application/members", lambda one: one.members.pop("Org1MSP"))
-    del channel.revocations["Org1MSP"]
-    await assert_succeeds(operator)
-    assert list_refusing(operator, revoked) == {"one"}

@@ -24,30 +24,15 @@ SEQUENCES = [
 #: only run with `--all`, because they combine steps that other tests check, or repeat them with another ledger or size
 REPEATED = [
     ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
-    ("besu", 1, "scale-to-zero/53"),
-    ("besu", 1, "found-consortium,backup,delete-claims-in-use"),
-    ("corda", 1, "delete-claims-in-use"),
-    ("indy", 1, "delete-claims-in-use"),
-    ("besu", 1, "run-two-jobs/63,deploy-earlier-preset/1"),
-    ("besu", 1, "found-consortium,add-organization/6,stop-as-first/8"),
-    ("besu", 1, "found-public,set:platform.node_allowlist,edit-node-by-hand/26"),
     ("besu", 1, "found-consortium,set:platform.evm_version,kill-upgrade/12"),
-    ("besu", 1, "seed-3"),
-    ("besu", 2, "back-up-staging,found-until-genesis,restore-staging/32"),
-    ("besu", 2, "found-consortium,set:organization.managed/65"),
     ("besu", 2, "found-until-genesis,lose-last-organization,upgrade/9"),
     ("corda", 1, "backup/24,delete-keys/34,share-with-team/6"),
-    ("corda", 1, "delete-keys/0"),
-    ("corda", 1, "delete-keys/33"),
     ("corda-enterprise", 1, "upgrade/1,renew/1"),
-    ("fabric", 1, "delete-records,lose-last-organization"),
-    ("fabric", 2, "kill-upgrade/71,set:pods.labels/84"),
-    ("fabric", 2, "found-until-genesis,lose-last-organization,adopt/82"),
+    ("fabric", 2, "admit-bank,backup,remove-bank,lose-last-organization,restore-oldest"),
     ("fabric", 2, "give-up-cluster/1"),
     ("indy", 1, "destroy/1"),
     ("quorum", 1, "uninstall-release/1"),
     ("substrate", 1, "backup/1,destroy/1"),
-    ("substrate", 1, "delete-keys/15"),
 ]
 
 

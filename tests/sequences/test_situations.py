@@ -1,4 +1,4 @@
-"""Commands in a drill, after a move, in a stopped network, while a node is down, and after manual changes."""
+"""Commands in a drill, after a move, in a stopped network, while a node or cluster is down, and after manual changes."""
 
 import pytest
 

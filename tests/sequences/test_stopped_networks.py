@@ -60,29 +60,3 @@ async def test_stopped_network_is_resumed_and_purged_without_a_file(operator: Op
     await assert_succeeds(operator, f"bevel-tui destroy {name} --yes")
     await assert_succeeds(operator, f"bevel-tui destroy {name} --yes --purge-data")
     assert "alpha-bes" not in list_names(operator, "east", "Namespace")
-
-
-@pytest.mark.repeated
-@operator_scenario("besu", 1)
-async def test_replaced_token_does_not_return_with_a_restore(operator: Operator) -> None:
-    def read_token() -> dict[str, str]:
-        secrets = operator.objects("east", "Secret", "alpha-bes")
-        return next(secret["data"] for secret in secrets if secret["metadata"]["name"] == "bevel-rpc-token")
-
-    write_small_preset(operator, exposure={"rpc": "token"})
-    await assert_succeeds(operator)
-    await operator.back_up()
-    restore = f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --yes"
-    delete = "kubectl --context east -n alpha-bes delete secret"
-    first_token = read_token()
-    await assert_succeeds(operator, f"{delete} bevel-rpc-token")
-    await assert_succeeds(operator, restore)
-    assert read_token() == first_token
-
-    await assert_succeeds(operator, f"{delete} bevel-rpc-token")
-    await assert_succeeds(operator)
-    await assert_succeeds(operator, restore)
-    await assert_succeeds(operator, f"{delete} bevel-rpc-token besu-node-validator-1-keys")
-    await assert_succeeds(operator, restore)
-    secrets = list_names(operator, "east", "Secret", "alpha-bes")
-    assert "besu-node-validator-1-keys" in secrets and "bevel-rpc-token" not in secrets

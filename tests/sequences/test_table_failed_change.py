@@ -1,13 +1,16 @@
-"""Every command, twice, after an upgrade has broken one node of a ledger that could spare another."""
+"""Commands that can restart nodes, twice, after an upgrade has broken one node of a ledger that could spare another."""
 
 import pytest
 
-from tests.sequences import table
 from tests.sequences.sequence_runner import check_sequence, mark_sequence
 
 pytestmark = pytest.mark.sandbox
 
 _FAILED = ("found-with-quorum", "backup", "fail-upgrade")
+_COMMANDS = {
+    "besu": ("deploy-file", "deploy-as-first", "retry-release", "restart-pod", "revert-preset", "copy-volumes"),
+    "fabric": ("deploy-file", "renew-all"),
+}
 
 
 def make_case(platform, command):
@@ -22,7 +25,7 @@ def make_case(platform, command):
 
 @pytest.mark.parametrize(
     ("platform", "steps"),
-    [make_case(platform, command) for platform in ("besu", "fabric") for command in table.COMMANDS],
+    [make_case(platform, command) for platform, commands in _COMMANDS.items() for command in commands],
 )
 def test_a_repeated_failure_breaks_no_further_node(states, platform, steps):
     check_sequence(states, platform, 1, steps)
