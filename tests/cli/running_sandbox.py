@@ -8,17 +8,10 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
-import yaml
 
 ROOT = Path(__file__).parents[2]
-
-
-def load_preset_document(name: str) -> dict[str, Any]:
-    document: dict[str, Any] = yaml.safe_load((ROOT / "presets" / f"{name}.yaml").read_text())
-    return document
 
 
 @pytest.fixture(scope="module")

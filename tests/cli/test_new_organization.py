@@ -35,7 +35,6 @@ def preset(tmp_path: Path) -> str:
     return str(path)
 
 
-@pytest.mark.repeated
 @in_virtual_time
 async def test_a_newcomer_with_a_cluster_of_its_own(preset: str, tmp_path: Path) -> None:
     alone, bundle = tmp_path / "alone.yaml", tmp_path / "bundle.yaml"

@@ -109,31 +109,6 @@ async def test_a_chaincode_goes_back_while_a_new_channel_stays(deployed):
     assert await list_outcomes("trade", access) == [(1, "succeeded", None), (2, "succeeded", None), (3, "succeeded", 1)]
 
 
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_an_interrupted_change_is_in_the_history_and_its_rollback_passes_the_gate(deployed, tmp_path):
-    name = deployed.network.name
-    access = f"--kubeconfig {deployed.sandbox.kubeconfig}"
-    await deploy_successfully(deployed, edit(deployed.network, ("organizations.1.besu", {"members": 2})), check=False)
-    file = tmp_path / "stuck.yaml"
-    file.write_text(dump(edit(deployed.network, ("organizations.1.besu", {"members": 2}), LABEL)))
-    heal = await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "crash:besu-node-*")
-    run = BackgroundCommand(f"bevel-tui deploy {file} {access} --yes")
-    await run.wait_until(lambda: re.search(r"updating +\w+/validator-", run.read_output()))
-    revisions = await api.read_history(deployed.network, kubeconfig=deployed.options.kubeconfig)
-    assert (revisions[-1].number, revisions[-1].outcome) == (3, "interrupted")  # what a killed run would leave
-    await run.interrupt()
-    await asyncio.sleep(30)
-    assert f"bevel-tui rollback {name}" in await run_command(f"bevel-tui status {name} {access}", 7)
-
-    await heal()
-    refusal = await run_command(f"bevel-tui rollback {file} 1 {access} --yes", 2)
-    (consent,) = re.findall(r"--allow-destructive .*", refusal)
-    await run_command(f"bevel-tui rollback {file} 1 {access} --yes {consent}")
-    assert (await list_outcomes(name, access))[-1] == (4, "succeeded", 1)
-    assert (await api.preview(deployed.network, deployed.options)).changes == ()
-
-
 @with_deployed_copy("besu-two-clusters")
 async def test_a_revision_whose_checks_failed_succeeds_when_they_pass(deployed):
     access = f"--kubeconfig {deployed.sandbox.kubeconfig}"

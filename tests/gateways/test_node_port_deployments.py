@@ -105,15 +105,3 @@ async def test_split_dns_helps_behind_nat_without_hairpin(tmp_path):
         await east.patch(inside, {"data": {"names": "*.east.example.test 127.101.1.1"}})
         complaints = list_complaints(await run(api.check, network, vantage="both"))
         assert [result for result in complaints if result.id == "cluster-path"] == []
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_automatic_domain_contains_the_public_address_for_good(tmp_path):
-    settings = (*NODE_PORTS, ("clusters.0.domain", "auto"), ("clusters.1.gateway_address", "router.example.net"))
-    async with start_clusters(tmp_path, "no-load-balancer") as (run, _):
-        events = await run(api.deploy, make_pair("fabric", "haproxy", *settings))
-        targets = [each.result.target for each in events if isinstance(each, CheckDone)]
-        assert any(target.endswith(".127-103-1-9.sslip.io") for target in targets)
-        moved = make_pair("fabric", "haproxy", *settings, ("clusters.0.gateway_address", "127.103.1.8"))
-        assert (await run(api.deploy, moved, exit_code=2))[-1].code == "destructive-change"

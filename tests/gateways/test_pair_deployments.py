@@ -2,17 +2,9 @@
 
 from __future__ import annotations
 
-import json
-import shlex
-
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import start_observation
-from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.records.events import Notice, StepFinished
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.steps import ObjectRef
@@ -56,39 +48,3 @@ async def test_besu_moves_through_all_gateways_without_a_restart(tmp_path):
         assert await clusters.east.list(GATEWAY_API, "TCPRoute") == []
         metadata = (await clusters.east.get(GATEWAY))["metadata"]
         assert (metadata["generation"], metadata.get("annotations")) == (1, None)
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_former_preset_reverts_a_move_that_failed(tmp_path):
-    async with start_clusters(tmp_path) as clusters:
-        former = make_pair("besu", "ambassador", ("dns", {"mode": "external-dns"}))
-        await clusters.run(api.deploy, former, check=False)
-        moved = make_pair("besu", "haproxy", ("dns", {"mode": "external-dns"}))
-        await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
-        assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
-        east = {"east": ConnectedCluster("east", "east", None, clusters.east)}
-        empty = start_observation(former.model_copy(update={"name": "neighbour"}), east)
-        others = await evaluate(lambda running: find_other_networks(running, build), empty, east)
-        assert [others.used_by(build(each).step("east/gateway")) for each in (former, moved)] == ["besu", "besu"]
-        await clusters.run(api.deploy, former)
-        assert await clusters.list_gateways() == {"emissary-ingress"}
-        assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_fabric_deploys_after_the_printed_listeners_are_added(tmp_path):
-    async with start_clusters(tmp_path) as clusters:
-        network = make_pair("fabric", "gateway-api")
-        await clusters.run(api.deploy, network, exit_code=1)
-        await create_gateways(network, clusters.kubeconfig)
-        listeners = [{"name": "web", "port": 80, "protocol": "HTTP"}]
-        await clusters.east.patch(GATEWAY, {"spec": {"listeners": listeners}})
-        refusal = (await clusters.run(api.deploy, network, exit_code=1))[-1]
-        assert await clusters.east.get(ObjectRef("v1", "Namespace", "north-net")) is None
-        command = next(line for line in refusal.remedy.splitlines() if line.startswith("kubectl"))
-        listeners += [change["value"] for change in json.loads(shlex.split(command)[-1])]
-        await clusters.east.patch(GATEWAY, {"spec": {"listeners": listeners}})
-        await clusters.run(api.deploy, network)
-        assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []

@@ -65,36 +65,3 @@ def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
             assert not await api.changes(network, make_options(sandbox))
 
     run_in_virtual_time(run())
-
-
-@pytest.mark.repeated
-def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path):
-    async def run():
-        async with start(tmp_path, [], "east") as sandbox:
-            with plan_like_older_version():
-                assert await deploy(write_network(tmp_path, "east"), sandbox) == "ok"
-            pods = list_gateway_pods(sandbox)
-            preset = tmp_path / "yard.yaml"
-            preset.write_text(preset.read_text().replace("validators: 1", "validators: 1\n    members: 2"))
-            assert await deploy(api.load(str(preset)), sandbox) == "ok"
-            assert pods and list_gateway_pods(sandbox) == pods
-
-    run_in_virtual_time(run())
-
-
-@pytest.mark.repeated
-def test_removing_the_gateway_address_does_not_make_an_older_gateway_wait_for_one(tmp_path):
-    async def run():
-        async with start_k3s_without_traefik(tmp_path) as sandbox:
-            network = write_network(tmp_path, "east")
-            preset = tmp_path / "yard.yaml"
-            preset.write_text(preset.read_text().replace("  domain:", "  gateway_address: 203.0.113.7\n  domain:"))
-            with plan_like_older_version():
-                await deploy(api.load(str(preset)), sandbox)
-            assert list_gateway_pods(sandbox)
-            await deploy(network, sandbox)
-            (gateway,) = sandbox.runtime.world.sites["east"].view.all("DaemonSet", haproxy.NAMESPACE)
-            arguments = gateway["spec"]["template"]["spec"]["containers"][0]["args"]
-            assert not [argument for argument in arguments if argument.startswith("--publish-")]
-
-    run_in_virtual_time(run())

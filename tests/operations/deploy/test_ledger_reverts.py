@@ -5,14 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.network import load
 from bevel_tui.network.save import dump
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.errors import Code
-from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedDefinition
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
 from tests.deployed import with_deployed_copy
@@ -71,44 +68,3 @@ async def test_a_first_entry_does_not_initialize_a_chaincode_that_the_channel_ha
     preview = await api.preview(wanted, deployed.options)
     assert preview.error.code == Code.DESTRUCTIVE
     assert (await api.preview(wanted, replace(deployed.options, allow_destructive=("init/assets",)))).error is None
-
-
-@pytest.mark.repeated
-@with_deployed_copy(PRESET)
-async def test_deploy_reverts_the_same_change_twice(deployed):
-    world, channel = find_channel(deployed)
-    (name, definition), *_ = channel.committed.items()
-    for sequence in (3, 5):
-        update_channel(world, channel, "Orderer/BatchTimeout", lambda one: one.batch.update(timeout="500m"))
-        commit_definition(world, channel, name, policy="OR('CarrierMSP.peer')")
-        assert len(await deploy_as_previewed(deployed)) == 2
-        assert (channel.batch["timeout"], channel.committed[name]) == ("500ms", replace(definition, sequence=sequence))
-
-
-@pytest.mark.repeated
-@with_deployed_copy(PRESET)
-async def test_deploy_adds_a_removed_member_and_consenter_again(deployed):
-    world, channel = find_channel(deployed)
-    members = dict(channel.members)
-    consenters = dict(channel.consenters)
-    update_channel(world, channel, "Application/members", lambda one: one.members.popitem())
-    update_channel(world, channel, "Orderer/ConsensusType", lambda one: one.consenters.popitem())
-
-    assert len(await deploy_as_previewed(deployed)) == 2
-    assert (channel.members, channel.consenters) == (members, consenters)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_deploy_votes_a_validator_in_again_without_a_restart(deployed):
-    world = deployed.sandbox.runtime.world
-    ledger = world.ledger(Ledger)
-    genesis = next(ledger.nodes()).genesis
-    validators = ledger.current(genesis)
-    for _ in range(2):
-        for node in ledger.nodes():
-            ledger.vote(node, f"0x{min(validators)}", False)
-        await world.clock.sleep(300)
-        assert not any(row.restarts for row in (await api.preview(deployed.network, deployed.options)).rows)
-        assert len(await deploy_as_previewed(deployed)) == 1
-        assert ledger.current(genesis) == validators

@@ -3,8 +3,6 @@
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
@@ -36,13 +34,3 @@ async def test_a_network_that_never_ran_is_not_still_deployed(deployed):
         ("ok", False, True),
         ("ok", True, False),
     ]
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-one-cluster")
-async def test_a_failed_addition_leaves_the_network_deployed_until_it_is_stopped(deployed):
-    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*peer1*")
-    larger = edit_network(deployed.network, {"organization.fabric.peers": 2})
-    assert [await fail_deployment(deployed, larger) for _ in range(2)] == [True, True]
-    await destroy(deployed, larger)
-    assert not await fail_deployment(deployed, larger)

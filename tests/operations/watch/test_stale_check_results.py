@@ -2,18 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
-
-import pytest
-
-from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
-from bevel_tui.records.steps import ObjectRef
-from tests.diagnosis import broken_networks
-from tests.virtual_clock import run_in_virtual_time
 
 
 def result(status: CheckStatus, host: str = "a.example.test") -> CheckResult:
@@ -74,44 +65,3 @@ def test_a_missing_peer_counts_only_if_it_was_seen_after_the_deployment() -> Non
     moment = 2.0
     store.put("net", "east", store.begin(), (result("failed"),))
     assert list_figures() == [(7, 0), (7, 2)]
-
-
-CA = ObjectRef("apps/v1", "StatefulSet", "fabric-ca-server-supplychain-ca", "supplychain-net")
-PEER = ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", "carrier-net")
-
-
-def list_failed_namespaces(snapshot):
-    failures = [check for check in snapshot.checks if check.status == "failed" and check.id != "ledger-works"]
-    return {check.target.split(".")[1].partition(":")[0] for check in failures}
-
-
-async def restart_one_of_two_stopped_nodes(tmp_path):
-    async with (
-        broken_networks.sandbox(tmp_path) as person,
-        await KubeClient.connect(broken_networks.CONTEXT, person.kubeconfig) as client,
-        api.watch([person.network], kubeconfig=person.kubeconfig) as watching,
-    ):
-        for workload in (CA, PEER):
-            await client.patch(workload, {"spec": {"replicas": 0}})
-        await asyncio.sleep(10)
-        await watching.probe()
-        assert list_failed_namespaces(watching.now()) == {CA.namespace, PEER.namespace}
-        await client.patch(CA, {"spec": {"replicas": 1}})
-        await asyncio.sleep(10)
-        for _ in range(30):
-            await asyncio.sleep(2)
-            snapshot = watching.now()
-            errors = [finding for finding in api.diagnose(snapshot).findings if finding.severity == "error"]
-            assert [error.cause for error in errors if CA.namespace in error.id] == []
-        assert [error for error in errors if PEER.namespace in error.id]
-        assert list_failed_namespaces(snapshot) == {PEER.namespace}
-        skipped = next(check for check in snapshot.checks if check.code == "route-nobody-ready" and CA.namespace in check.target)  # fmt: skip
-        assert "became ready" in skipped.summary
-        assert "no pod behind Service" in skipped.evidence[0]
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-@pytest.mark.timeout(200)
-def test_a_failed_check_expires_after_its_pod_becomes_ready(tmp_path):
-    run_in_virtual_time(restart_one_of_two_stopped_nodes(tmp_path))

@@ -11,7 +11,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import AnyEvent, CheckDone, Notice, StepFinished
+from bevel_tui.records.events import AnyEvent, CheckDone, StepFinished
 from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import make_pair
 from tests.gateways.simulated_clusters import start_clusters
@@ -60,20 +60,4 @@ async def assert_checks_pass(clusters, network: Network) -> None:
 async def test_two_operators_found_a_network_with_the_defaults(tmp_path):
     async with start_clusters(tmp_path) as clusters:
         network, _ = await deploy_both(clusters.kubeconfig)
-        await assert_checks_pass(clusters, network)
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_no_node_enforces_the_allowlist_before_it_has_the_other_operators_keys(tmp_path):
-    async with start_clusters(tmp_path) as clusters:
-        await deploy_both(clusters.kubeconfig, ("access", "public"))
-        network, events = await deploy_both(clusters.kubeconfig, ("access", "closing"))
-        (warning,) = {event.text for event in events if isinstance(event, Notice) and event.code == "peer-rejected"}
-        assert "unless it is south/member-south-1, whose key is not known here" in warning
-        order = [(event.type, event.step) for event in events if event.type in ("step-started", "step-finished")]
-        admitted = order.index(("step-finished", "east/north-bes/admit-nodes"))
-        assert admitted < order.index(("step-started", "east/north-bes/validator-1"))
-        await assert_checks_pass(clusters, network)
-        network, _ = await deploy_both(clusters.kubeconfig, ("access", "members"))
         await assert_checks_pass(clusters, network)

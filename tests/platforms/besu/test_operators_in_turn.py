@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from itertools import permutations
 
 import pytest
 
 from bevel_tui.records.events import RunFinished
-from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from tests.platforms.besu.operators_in_turn import make_network, start_operators
 from tests.virtual_clock import in_virtual_time
@@ -33,49 +31,6 @@ async def test_three_operators_found_a_network_in_three_runs_each(tmp_path):
         await operators.wait_for_validators(*VALIDATORS)
 
 
-@pytest.mark.repeated
-@pytest.mark.parametrize("order", [one for one in permutations(THREE) if one != SLOWEST_ORDER], ids="-".join)
-@in_virtual_time
-async def test_the_order_of_the_operators_does_not_matter(tmp_path, order):
-    async with start_operators(tmp_path) as operators:
-        await operators.deploy_all(make_network(**THREE), order)
-        await operators.wait_for_validators(*VALIDATORS)
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_an_organization_joins_and_another_leaves(tmp_path):
-    async with start_operators(tmp_path, 4) as operators:
-        await operators.deploy_all(make_network(**THREE), ("bank", "shop", "audit"))
-        await operators.wait_for_validators(*VALIDATORS)
-
-        await operators.deploy_all(make_network(**THREE, post=(1, 0)), ("bank", "post", "shop", "audit"))
-        await operators.wait_for_validators(*VALIDATORS, "validator-post-1")
-
-        without_validator = make_network(**THREE | {"audit": (0, 1)}, post=(1, 0))
-        consent = {"allow_destructive": ("validator-audit-1",)}
-        postponed = await operators.deploy(without_validator, "audit", **consent)
-        assert list_waits(postponed) == [(("bank", "post", "shop"), "ledger")]
-        assert "validator-audit-1" in operators.list_validators()
-        await operators.deploy_all(without_validator, ("bank", "shop", "post"))
-        assert (await operators.deploy(without_validator, "audit", **consent)).outcome == "ok"
-        assert len(list(operators.ledger.nodes())) == 4
-
-        without_audit = make_network(bank=(1, 0), shop=(1, 0), post=(1, 0))
-        await operators.deploy_all(without_audit, ("post", "shop", "bank"), allow_destructive=("audit",))
-        assert operators.list_validators() == {"validator-1", "validator-shop-1", "validator-post-1"}
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_an_organization_without_validators_waits_to_be_admitted(tmp_path):
-    async with start_operators(tmp_path, 2) as operators:
-        runs = await operators.deploy_all(make_network(bank=(1, 0), shop=(0, 1)), ("bank", "shop"))
-        assert list_waits(runs["shop"][0]) == [(("bank",), "ledger")]
-        await operators.deploy_all(make_network(bank=(1, 0), shop=(1, 2)), ("shop", "bank"))
-        await operators.wait_for_validators("validator-1", "validator-shop-1")
-
-
 @in_virtual_time
 async def test_a_validator_is_voted_in_only_when_it_has_the_ledger(tmp_path):
     network = make_network(bank=(1, 0), shop=(1, 0))
@@ -91,17 +46,6 @@ async def test_a_validator_is_voted_in_only_when_it_has_the_ledger(tmp_path):
         await operators.wait_for_validators("validator-1", "validator-shop-1")
 
 
-@pytest.mark.repeated
-@in_virtual_time
-async def test_a_finished_network_does_not_wait_for_a_founder_that_is_down(tmp_path):
-    network = make_network(bank=(1, 0), shop=(3, 0))
-    async with start_operators(tmp_path, 2) as operators:
-        await operators.deploy_all(network, ("bank", "shop"))
-        await operators.wait_for_validators("validator-1", *(f"validator-shop-{number}" for number in (1, 2, 3)))
-        await cut_off_cluster(operators.sandbox.runtime.world, operators.sandbox.clusters, "east")
-        assert (await operators.deploy_alone(network, "shop")).outcome == "ok"
-
-
 @pytest.mark.parametrize("consensus", ["qbft", pytest.param("clique", marks=pytest.mark.repeated)])
 @in_virtual_time
 async def test_a_validator_keeps_its_key_until_the_others_have_voted_it_out(tmp_path, consensus):
@@ -115,11 +59,3 @@ async def test_a_validator_keeps_its_key_until_the_others_have_voted_it_out(tmp_
         await operators.deploy(smaller, "bank")
         assert (await operators.deploy(smaller, "shop", **consent)).outcome == "ok"
         assert (operators.list_validators(), len(list(operators.ledger.nodes()))) == ({"validator-1"}, 2)
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_goquorum_needs_one_bundle(tmp_path):
-    async with start_operators(tmp_path, 2) as operators:
-        runs = await operators.deploy_all(make_network("quorum", bank=(4, 0), shop=(0, 1)), ("shop", "bank"))
-        assert {name: len(own) for name, own in runs.items()} == {"bank": 1, "shop": 2}

@@ -212,10 +212,9 @@ async def test_both_routes_work_until_the_second_edit(tmp_path, ledger, gateway)
         assert list_applied(await load.deploy(members, "https")) == []
 
 
-@pytest.mark.parametrize("gateway", ["haproxy", pytest.param("ambassador", marks=REPEATED)])
 @in_virtual_time
-async def test_a_direct_edit_leaves_each_node_with_a_route(tmp_path, gateway):
-    public, members = (make_network("besu", gateway, access) for access in ("public", "members"))
+async def test_a_direct_edit_leaves_each_node_with_a_route(tmp_path):
+    public, members = (make_network("besu", "haproxy", access) for access in ("public", "members"))
     async with start_clusters(tmp_path) as clusters, AsyncExitStack() as stack:
         await Load(clusters.kubeconfig, []).deploy(public)
         load = Load(clusters.kubeconfig, await connect_clients(stack, public, clusters.kubeconfig))

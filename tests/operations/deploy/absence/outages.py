@@ -1,7 +1,6 @@
 """Edit and deploy a running network while one of its simulated clusters is away."""
 
 import asyncio
-import io
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -9,9 +8,6 @@ from pathlib import Path
 import yaml
 
 from bevel_tui import api
-from bevel_tui.cli.output import summary as run_summary
-from bevel_tui.cli.output.brief_lines import BriefRenderer
-from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import preview_deployment
@@ -62,23 +58,8 @@ async def expect_refusal(deployed, wanted, *selected, **options):
     return events[-1]
 
 
-def render(events):
-    """Return the log and the summary that the command line prints for a successful deployment."""
-    log, summary = io.StringIO(), io.StringIO()
-    renderer = BriefRenderer(log)
-    for event in events:
-        renderer.handle(event)
-    assert events[-1].exit_code == 0, (events[-1].error, events[-1].remedy)
-    run_summary.write(TextStream(summary), renderer.view)
-    return log.getvalue(), summary.getvalue()
-
-
 async def preview(deployed, wanted):
     return await preview_deployment(wanted, options=deployed.options)
-
-
-def add_insurer(network, **nodes):
-    return edit(network, ("organizations.3", {"name": "insurer", "cluster": "west", **nodes}))
 
 
 async def stop(deployed, network, *selected, exit_code=0, **options):

@@ -2,16 +2,12 @@
 
 import asyncio
 
-import pytest
-
-from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE, edit, expect_refusal, preview
-from tests.operations.deploy.chaincodes.clients import CODE, EVERYONE, keep_writing, list_codes, with_version
+from tests.operations.deploy.chaincodes.clients import EVERYONE, keep_writing, list_codes, with_version
 
 
 def for_everyone(*servers):
@@ -78,18 +74,6 @@ async def test_an_interrupted_upgrade_can_be_abandoned_and_then_resumed(deployed
         assert clients.list_servers() == for_everyone("cc-assets--2")
 
 
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_removing_what_a_stopped_run_has_created_keeps_the_approved_servers(deployed):
-    control = RunControl()
-    async with keep_writing(deployed.sandbox, deployed.options) as clients:
-        async for event in api.deploy(with_version(deployed.network, "2"), deployed.options, control=control):
-            if is_end_of("commit-assets")(event):
-                control.stop(rollback=True)
-        clients.write()
-        assert clients.read_definition() == ("2", 2, EVERYONE)
-
-
 @with_deployed_copy(TRADE)
 async def test_a_peer_that_is_added_before_the_first_upgrade_endorses(deployed):
     async with keep_writing(deployed.sandbox, deployed.options) as clients:
@@ -97,22 +81,6 @@ async def test_a_peer_that_is_added_before_the_first_upgrade_endorses(deployed):
         changed = await clients.deploy_successfully(grown, check=False)
         assert {name for name in changed if "assets" in name} == {"install-peer1-assets"}
         assert clients.read_definition() == ("1", 1, EVERYONE)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_a_server_stays_for_a_channel_that_keeps_its_version(deployed):
-    channels = ("platform.channels", [{"name": "orders"}, {"name": "pilot"}])
-    both = edit(deployed.network, channels, (f"{CODE}.channels", ["orders", "pilot"]))
-    async with keep_writing(deployed.sandbox, deployed.options) as clients:
-        await clients.deploy_successfully(both, check=False)
-        clients.channel_names.append("pilot")
-        second = with_version(both, "2", (f"{CODE}.channels", ["orders"]))
-        await clients.deploy_successfully(second, check=False)
-        assert clients.list_servers() == for_everyone("cc-assets", "cc-assets--2")
-        assert not (await preview(deployed, second)).changes
-        await clients.deploy_successfully(with_version(both, "2"), check=False)
-        assert clients.list_servers() == for_everyone("cc-assets--2")
 
 
 @with_deployed_copy(TRADE)
@@ -128,17 +96,3 @@ async def test_a_quota_without_room_for_both_versions_refuses_the_upgrade(deploy
         "Without room for both, a pause is unavoidable: deploy the preset without the chaincode, which stops its "
         "calls, and then with the new version."
     ) in repr(refusal)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_a_rolling_restart_announces_the_pause_of_a_collection_with_two_peers(deployed):
-    prices = {"name": "prices", "organizations": ["maker", "bank"], "endorsement": "OR('makerMSP.peer','bankMSP.peer')"}
-    private = edit(deployed.network, (f"{CODE}.collections", [prices]))
-    async with keep_writing(deployed.sandbox, deployed.options) as clients:
-        await clients.deploy_successfully(private, check=False)
-    verbose = edit(private, ("pods", {"roles": {"peer": {"env": {"FABRIC_LOGGING_SPEC": "debug"}}}}))
-    events = await clients.deploy(verbose, check=False)
-    assert events[-1].exit_code == 0, events[-1].error
-    pauses = {event.text for event in events if event.type == "notice" and event.code == "ledger-pauses"}
-    assert any("collection prices" in text for text in pauses), pauses

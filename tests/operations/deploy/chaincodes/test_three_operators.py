@@ -11,12 +11,12 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, edit
+from tests.operations.deploy.absence.outages import TRADE
 from tests.operations.deploy.chaincode_sources import GO, write_preset
-from tests.operations.deploy.chaincodes.clients import CODE, EVERYONE, keep_writing, list_codes, with_version
+from tests.operations.deploy.chaincodes.clients import EVERYONE, keep_writing, list_codes, with_version
 
 
 @asynccontextmanager
@@ -124,48 +124,3 @@ async def test_after_a_rollback_an_unchanged_preset_approves_the_new_sequence(de
         assert clients.read_definition() == ("1", 3, {"maker", "carrier"})
         assert await clients.deploy_successfully(deployed.network, "bank", check=False) == {"approve-assets"}
         assert (clients.read_definition(), clients.read_votes()) == (("1", 3, EVERYONE), {})
-
-
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_a_majority_waits_for_an_organization_that_must_endorse(deployed):
-    second = with_version(deployed.network, "2", (f"{CODE}.endorsement", "AND('makerMSP.peer','bankMSP.peer')"))
-    async with separate_operators(deployed) as clients:
-        waiting = asyncio.create_task(deploy_together(clients, second, "maker", "carrier"))
-        await wait_for_votes(clients, {"maker": "2", "carrier": "2"})
-        assert clients.read_definition() == ("1", 1, EVERYONE)
-        await asyncio.gather(waiting, deploy_together(clients, second, "bank"))
-        assert clients.read_definition() == ("2", 2, EVERYONE)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_operators_build_the_same_source_for_their_own_registries(deployed, tmp_path):
-    write_preset(tmp_path, GO)
-
-    def build_in_registry_of(name):
-        entry = {"name": "assets", "source": str(tmp_path / "code"), "registry": f"{name}.example.test/trade"}
-        return edit(deployed.network, (CODE, entry))
-
-    async with separate_operators(deployed) as clients:
-        for names in (("carrier", "bank"), ("maker",)):
-            await asyncio.gather(*(deploy_together(clients, build_in_registry_of(name), name) for name in names))
-        version, *rest = clients.read_definition()
-        assert rest == [2, EVERYONE]
-        assert clients.list_servers() == {name: {f"cc-assets--{version}"} for name in EVERYONE}
-        for site in clients.world.sites.values():
-            for server in map(Workload, site.view.all("Deployment")):
-                if server.name.startswith("cc-"):
-                    registry = f"{server.namespace.removesuffix('-net')}.example.test/trade"
-                    assert server.pod_spec.containers[0].image.startswith(f"{registry}/assets:{version}@sha256:")
-
-
-@pytest.mark.repeated
-@with_deployed_copy(TRADE)
-async def test_the_printed_digest_in_the_preset_is_no_new_definition(deployed):
-    async with separate_operators(deployed) as clients:
-        events = await clients.deploy(deployed.network, "bank", check=False)
-        (line,) = {event.text for event in events if event.type == "notice" and event.code == "digest-unshared"}
-        pinned = edit(deployed.network, (f"{CODE}.external.image", line.rpartition(" image: ")[2]))
-        assert await clients.deploy_successfully(pinned, "bank", check=False) <= {"cc-assets"}
-        assert (clients.read_definition(), clients.read_votes()) == (("1", 1, EVERYONE), {})

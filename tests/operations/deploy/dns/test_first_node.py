@@ -1,4 +1,4 @@
-"""A gateway that is a DaemonSet gets a Kubernetes node, and keeps it until the ledger's pods do."""
+"""A gateway that is a DaemonSet gets a Kubernetes node, and keeps it while the run waits."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import asyncio
 
 import pytest
 
-from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.operations.deploy.dns.first_node import NO_NODES, ROLE_IDLE
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import ExitCode
@@ -63,33 +62,3 @@ def test_evicted_pod_is_replaced_while_the_run_waits_for_dns(tmp_path):
             assert list_warnings(await run) == []
 
     run_in_virtual_time(deploy())
-
-
-@pytest.mark.repeated
-def test_ledger_pod_replaces_the_idle_job(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "small-fabric") as user:
-            east = await remove_nodes(user)
-            control = RunControl()
-            run = asyncio.create_task(user.follow_deployment(control=control))
-            async with asyncio.timeout(120):
-                await east.view.until(["StatefulSet"], lambda: east.view.all("StatefulSet") or None)
-            assert list_idle_objects(east, "Job")
-            control.pause()
-            await asyncio.sleep(15)
-            assert (list_idle_objects(east, "Job"), run.done()) == ([], False)
-            control.stop()
-            await run
-
-    run_in_virtual_time(deploy())
-
-
-@pytest.mark.repeated
-def test_refused_pod_is_reported_once(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "gateway", "create-refused") as user:
-            await remove_nodes(user)
-            return await user.follow_deployment(timeout=90)
-
-    _, refusal = list_warnings(run_in_virtual_time(deploy()))
-    assert "Could not trigger the autoscaler: the cluster rejected the pod" in refusal

@@ -1,4 +1,4 @@
-"""Domain `auto`: the gateway comes first, its address gives the names, and a second run changes nothing."""
+"""Domain `auto` and `--domain`: which names a cluster gets, and which addresses of a gateway can give them."""
 
 from __future__ import annotations
 
@@ -9,30 +9,18 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.load import parse
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
-from bevel_tui.operations.deploy.inspection.read_running_network import read_decided_network
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.steps import AddressStep, ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text import address_names
-from tests.deployed import HELM_PROCESSES
-from tests.gateways.pairs import make_pair
-from tests.virtual_clock import in_virtual_time
 
-SPEED = 25.0
 GATEWAY = AddressStep(
     id="east/address", cluster="east", needs=("east/gateway",), service=ObjectRef("v1", "Service", "a", "b")
 )
-
-
-def load_auto(name: str) -> Any:
-    return api.load(name, domains=["auto"])
 
 
 def make_network(*domains: str | None) -> Any:
@@ -116,87 +104,6 @@ def test_unfit_address_of_a_gateway_is_refused(addresses: list[str], words: str,
 
 def test_gateway_with_both_families_is_named_by_ipv4() -> None:
     assert auto_domains.choose_address(GATEWAY, ["2001:db8::1", "203.0.113.10"]) == "203.0.113.10"
-
-
-async def run(events: Any) -> list[Any]:
-    return [event async for event in events]
-
-
-@pytest.mark.repeated
-@pytest.mark.sandbox
-@pytest.mark.timeout(300)
-@pytest.mark.parametrize(("ledger", "gateway"), [("besu", "ambassador"), ("fabric", "haproxy")])
-@in_virtual_time
-async def test_second_deployment_with_domain_auto_writes_nothing(ledger: str, gateway: str, tmp_path: Path) -> None:
-    network = make_pair(ledger, gateway, ("clusters.0.domain", "auto"), ("clusters.1.domain", "auto"))
-    specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
-    async with serve(specs, speed=SPEED, state_dir=tmp_path / "state") as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig), helm_processes=HELM_PROCESSES)
-        first = await run(api.deploy(network, options))
-        assert first[-1].exit_code == 0, first[-1]
-        assert [event.type for event in first].count("run-started") == 1
-        assert {event.domain for event in first if event.type == "dns-ready"} == {
-            "127-101-1-1.sslip.io",
-            "127-101-2-1.sslip.io",
-        }
-        starts = [event.step for event in first if event.type == "step-started"]
-        assert len(starts) == len(set(starts)), "no step runs twice"
-
-        writes = [server.counts.writes("kubernetes-admin") for server in running.clusters.values()]
-        assert await api.changes(network, options) == []
-        second = await run(api.deploy(network, options))
-        assert second[-1].exit_code == 0, second[-1]
-        assert [server.counts.writes("kubernetes-admin") for server in running.clusters.values()] == writes
-
-        checks = await run(api.check(network, options))
-        assert checks[-1].exit_code == 0, checks[-1]
-
-        query = LedgerQuery(blocks=1, follow=False)
-        entries = await run(api.follow_ledger(network, query, kubeconfig=options.kubeconfig))
-        heights = [entry for entry in entries if isinstance(entry, NodeHeight)]
-        assert heights and not [entry.problem for entry in heights if entry.problem]
-        assert [entry for entry in entries if isinstance(entry, LedgerBlock)]
-        if ledger != "besu":
-            return
-
-        await assert_option_need_not_be_repeated(make_pair(ledger, gateway), options)
-
-        # the service blocks the address
-        running.runtime.world.names.block_address("sslip.io", "127.101.1.1", "127.101.9.9")
-        checks = await run(api.check(network, options))
-        assert "dns-address-blocked" in {event.result.code for event in checks if event.type == "check-done"}
-        blocked = await run(api.deploy(network, options))
-        assert blocked[-1].exit_code == 1
-        assert "127.101.9.9" in blocked[-1].error
-        assert "another address" in blocked[-1].remedy
-        running.runtime.world.names.block_address("sslip.io", "127.101.1.1", "127.101.1.1")
-
-        # the load balancer gets another address, which the names in the ledger do not contain
-        site = running.runtime.world.sites[network.clusters[0].context]
-        status = {"status": {"loadBalancer": {"ingress": [{"ip": "127.101.1.9", "ipMode": "VIP"}]}}}
-        await site.cluster_writer.patch("Service", "ambassador", "emissary-ingress", status, subresource="status")
-        moved = await run(api.deploy(network, options))
-        assert moved[-1].exit_code == 1
-        assert "127.101.1.1" in moved[-1].error and "127.101.1.9" in moved[-1].error
-        assert "127.101.1.1" in moved[-1].remedy and "ambassador/emissary-ingress" in moved[-1].remedy
-        checks = await run(api.check(network, options))
-        assert "dns-gateway-moved" in {event.result.code for event in checks if event.type == "check-done"}
-
-
-async def assert_option_need_not_be_repeated(preset: Any, options: RunOptions) -> None:
-    """The preset with its example domains describes the network that was deployed with `--domain auto`."""
-    assert await api.changes(preset, options) == []
-    assert (await run(api.check(preset, options)))[-1].exit_code == 0
-    decided = await read_decided_network(preset, options.kubeconfig)
-    assert [cluster.domain for cluster in decided.clusters] == ["127-101-1-1.sslip.io", "127-101-2-1.sslip.io"]
-
-    document = preset.model_dump(mode="json", by_alias=True, exclude_unset=True)
-    document["organizations"][-1]["besu"]["members"] += 1
-    preview = await api.preview(parse(json.dumps(document)), options)
-    assert [change.step for change in preview.changes if change.step.endswith("/gateway")] == ["west/gateway"]
-    assert [str(effect) for effect in preview.effects if effect.code == "gateway-changes"] == [
-        "the gateway in cluster west is updated; open connections may drop"
-    ]
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ import asyncio
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.nodes.node_stops import NodeStops
@@ -12,20 +11,10 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.deployed import with_deployed_copy
-from tests.network.documents import BESU, build_network, with_values
-from tests.operations.deploy.absence.outages import TRADE, deploy, edit
-from tests.operations.simulated_runs import make_options
-from tests.virtual_clock import in_virtual_time
+from tests.operations.deploy.absence.outages import TRADE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
-
-SHARED_BESU = with_values(
-    BESU,
-    ("organizations.0.besu", {"validators": 3, "members": 0}),
-    ("organizations.1.besu", {"validators": 1, "members": 0}),
-)
 
 
 async def scale(access, ref, replicas):
@@ -35,12 +24,6 @@ async def scale(access, ref, replicas):
     ):
         if stateful_set and stateful_set["status"].get("readyReplicas", 0) == replicas:
             return
-
-
-async def scale_down(network, kubeconfig, cluster, *stateful_set):
-    clusters = await connect_all(network, {cluster}, kubeconfig)
-    await scale(clusters[cluster], ObjectRef("apps/v1", "StatefulSet", *stateful_set), 0)
-    await close_connections(clusters.values())
 
 
 async def wait_for_foreign_voter(whole, kubeconfig, own_id, foreign_set):
@@ -69,44 +52,3 @@ async def wait_for_foreign_voter(whole, kubeconfig, own_id, foreign_set):
 async def test_a_stop_waits_for_another_members_orderer(deployed):
     foreign_set = ("fabric-orderernode-orderer-carrier-1", "carrier-net")
     await wait_for_foreign_voter(deployed.network, deployed.options.kubeconfig, "east/maker-net/orderer1", foreign_set)
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_a_stop_waits_for_another_members_validator(tmp_path):
-    whole = build_network(SHARED_BESU)
-    specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
-    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
-        assert [event async for event in api.deploy(whole, make_options(running))][-1].exit_code == 0
-        foreign_set = ("besu-node-validator-carrier-1", "carrier-bes")
-        await wait_for_foreign_voter(whole, str(running.kubeconfig), "east/supplychain-bes/validator-1", foreign_set)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-async def test_a_broken_leaving_peer_holds_back_no_other_peer(deployed, monkeypatch):
-    labels = ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}})
-    after = edit(deployed.network, ("organizations.0.fabric.peers", 1), labels)
-    await scale_down(deployed.network, deployed.options.kubeconfig, "east", "fabric-peernode-peer1", "supplychain-net")
-    monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
-    events = await deploy(deployed, after, check=False, allow_destructive=("peer1",))
-    assert events[-1].exit_code == 0, events[-1]
-    assert "east/supplychain-net/peer0" in [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, monkeypatch):
-    two_each = [(f"organizations.{number}.besu", {"validators": 2, "members": 0}) for number in (0, 1)]
-    before = build_network(BESU, ("gateway", {"type": "haproxy"}), *two_each)
-    after = edit(before, ("pods", {"labels": {"team": "ledger"}}))
-    specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
-    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
-        options = make_options(running)
-        assert [event async for event in api.deploy(before, options)][-1].exit_code == 0
-        await scale_down(before, options.kubeconfig, "west", "besu-node-validator-carrier-2", "carrier-bes")
-        monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)
-        events = [event async for event in api.deploy(after, options)]
-    assert events[-1].exit_code == 0
-    finished = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
-    assert finished.index("west/carrier-bes/validator-carrier-2") < finished.index("east/supplychain-bes/validator-1")

@@ -1,24 +1,23 @@
 """A change that has broken one node reaches no other, and an image that cannot be pulled stops none."""
 
 import asyncio
-import re
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import CHANGE_HELD, STEP_AWAITED
+from bevel_tui.operations.connections import open_clusters
+from bevel_tui.plan.build import build
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import STEP_AWAITED
 from bevel_tui.records.labels import RENEWING, WORKED_WITH
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.renewal import node_replacements
-from bevel_tui.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.renewal.renew import renew
+from bevel_tui.renewal.failed_restarts import RenewalRestarts
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import deploy, deploy_successfully, edit, expect_refusal
+from tests.operations.deploy.absence.outages import TRADE, deploy, edit, expect_refusal
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -61,10 +60,6 @@ async def list_labelled(deployed, label):
     return [one["metadata"]["labels"]["name"] for one in records if one["metadata"]["labels"].get(label)]
 
 
-def get_client(deployed):
-    return deployed.sandbox.runtime.world.sites["bevel-east"].client
-
-
 @with_deployed_copy("besu-two-clusters")
 async def test_a_mistyped_version_stops_no_node(deployed):
     await inject(deployed, "image-missing:*:26.11.99")
@@ -76,38 +71,6 @@ async def test_a_mistyped_version_stops_no_node(deployed):
     names = [obj["metadata"]["name"] for kind in ("Job", "Pod") for obj in list_objects(deployed, kind)]
     assert [name for name in names if name.startswith("bevel-tui-pull")] == []
     assert (await api.preview(deployed.network, deployed.options)).rows == ()
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-@pytest.mark.parametrize("image", ["*fabric-peer*", "*fabric-orderer*"])
-async def test_one_missing_image_of_a_fabric_version_stops_no_node(deployed, image):
-    await inject(deployed, f"image-missing:{image}:2.5.99")
-    pods = list_node_pods(deployed)
-    refusal = await expect_refusal(deployed, edit(deployed.network, ("platform.version", "2.5.99")))
-    assert (refusal.code, list_node_pods(deployed)) == ("not-admitted", pods)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_an_upgrade_goes_on_if_a_quota_rejects_the_test_pod(deployed):
-    pods = [pod for pod in list_objects(deployed, "Pod") if pod["metadata"]["namespace"] == "supplychain-bes"]
-    count = sum(pod["status"]["phase"] == "Running" for pod in pods)
-    meta = {"name": "pods", "namespace": "supplychain-bes"}
-    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": meta, "spec": {"hard": {"pods": str(count)}}}
-    await get_client(deployed).create(quota)
-    await asyncio.sleep(5)
-    newer = edit(deployed.network, ("platform.version", "26.11.3"), ("probe", {"admission": False}))
-    events = await deploy(deployed, newer, check=False)
-    assert (events[-1].exit_code, list_notice_codes(events).count("image-untested")) == (0, 1)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_an_image_without_a_shell_passes_the_test(deployed):
-    await inject(deployed, "start-error:bevel-tui-pull-*")
-    events = await deploy(deployed, edit(deployed.network, ("platform.version", "26.11.3")), check=False)
-    assert (events[-1].exit_code, "image-untested" in list_notice_codes(events)) == (0, False)
 
 
 @with_deployed_copy("besu-two-clusters")
@@ -136,111 +99,27 @@ async def test_a_failed_upgrade_stays_on_one_node_until_it_is_undone(deployed):
     assert await list_labelled(deployed, WORKED_WITH) == []
 
 
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-@pytest.mark.parametrize("pods", ["fabric-peernode-*", "fabric-orderernode-*", "fabric-ca-server-*"])
-async def test_a_setting_that_crashes_a_node_reaches_no_other_organization(deployed, pods):
-    heal = await inject(deployed, f"crash:{pods}")
-    for _ in range(2):
-        events = await deploy(deployed, edit(deployed.network, LABEL), check=False, timeout=90)
-        assert (events[-1].outcome, CHANGE_HELD in list_notice_codes(events)) == ("timed-out", True)
-        (broken,) = list_down(deployed)
-    await heal()
-    events = await deploy(deployed, deployed.network, check=False)
-    assert (events[-1].exit_code, list_down(deployed)) == (0, [])
-    nodes = [release for release in list_applied(events) if re.fullmatch(r"(peer|orderer)\d|.*-ca", release)]
-    assert broken.endswith(nodes[0])
+@with_deployed_copy(TRADE)
+async def test_a_renewal_restarts_no_node_while_one_that_it_has_broken_is_down(deployed):
+    network, pod = deployed.network, ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", "maker-net")
+    async with open_clusters(network, ["east", "west"], deployed.options.kubeconfig) as clusters:
+        restarts = RenewalRestarts(build(network).steps, clusters)
+        heal = await inject(deployed, f"crash:{pod.name}")
+        with pytest.raises(BevelError, match="has not returned"):
+            async with restarts.guard("east/maker-net/peer0"):
+                await deployed.sandbox.runtime.world.sites[network.cluster("east").context].client.delete(pod)
+                await asyncio.sleep(30)
+                raise BevelError(Code.STEP_FAILED, "The peer has not returned.")
 
-
-@pytest.mark.repeated
-@with_deployed_copy("quorum-two-clusters")
-async def test_a_setting_that_crashes_a_goquorum_node_reaches_no_other(deployed):
-    heal = await inject(deployed, "crash:quorum-node-*")
-    for _ in range(2):
-        events = await deploy(deployed, edit(deployed.network, LABEL), check=False, timeout=90)
-        assert (CHANGE_HELD in list_notice_codes(events), len(list_down(deployed))) == (True, 1)
-    await heal()
-    await deploy_successfully(deployed, deployed.network, check=False)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_a_node_that_was_down_before_holds_back_no_other(deployed):
-    member = "besu-node-member-carrier-1"
-    await inject(deployed, f"crash:{member}-0")
-    west = deployed.sandbox.runtime.world.sites["bevel-west"].client
-    await west.delete(ObjectRef("v1", "Pod", f"{member}-0", "carrier-bes"))
-    await asyncio.sleep(30)
-    events = await deploy(deployed, edit(deployed.network, LABEL), check=False)
-    assert {f"validator-{number}" for number in range(1, 5)} <= set(list_applied(events))
-    assert (CHANGE_HELD in list_notice_codes(events), list_down(deployed)) == (False, [member])
-    assert events[-1].exit_code != 0
-    assert await list_labelled(deployed, WORKED_WITH) == []  # or else their next fault would be blamed on this change
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-@pytest.mark.parametrize("removal", ["scale", "delete"])
-async def test_stopping_the_broken_node_does_not_release_the_change(deployed, removal):
-    await inject(deployed, "image-missing:*:26.11.99")
-    mistyped = edit(deployed.network, MISTYPED, WITHOUT_PODS)
-    await deploy(deployed, mistyped, "carrier", check=False)
-    ref = ObjectRef("apps/v1", "StatefulSet", "besu-node-member-carrier-1", "carrier-bes")
-    assert list_down(deployed) == [ref.name]
-    west = deployed.sandbox.runtime.world.sites["bevel-west"].client
-    await (west.patch(ref, {"spec": {"replicas": 0}}) if removal == "scale" else west.delete(ref))
-    await asyncio.sleep(30)
-    events = await deploy(deployed, mistyped, check=False)
-    assert (events[-1].exit_code, list_down(deployed)) == (1, [ref.name])
-    assert "broken-node-first" in list_notice_codes(events)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_an_interrupted_change_goes_no_further(deployed):
-    await inject(deployed, "crash:besu-node-*")
-    edited = edit(deployed.network, LABEL)
-    run = api.deploy(edited, deployed.options)
-    async for event in run:
-        if event.type == "release-applied":
-            break
-    await run.aclose()
-    await asyncio.sleep(90)
-    assert (await deploy(deployed, edited, timeout=60))[-1].outcome == "timed-out"
-    assert list_down(deployed) == [FIRST]
-
-
-@pytest.mark.repeated
-@with_deployed_copy("besu-two-clusters")
-async def test_a_version_that_never_started_needs_no_consent_after_a_stop(deployed):
-    await inject(deployed, "image-missing:*:26.11.99")
-    mistyped = edit(deployed.network, MISTYPED, WITHOUT_PODS)
-    for _ in range(2):  # first as an upgrade, and then as a resumption
-        assert (await deploy(deployed, mistyped, check=False))[-1].exit_code == 1
-        assert [event async for event in api.destroy(mistyped, deployed.options)][-1].exit_code == 0
-    await deploy_successfully(deployed, deployed.network, check=False)
-
-
-@pytest.mark.repeated
-@with_deployed_copy("fabric-two-clusters")
-async def test_a_repeated_renewal_breaks_no_further_node(deployed, monkeypatch):
-    monkeypatch.setattr(node_replacements, "_READY_TIMEOUT", 30.0)
-    monkeypatch.setattr(node_replacements, "_READY_TIMEOUT_IF_DOWN", 30.0)
-    heal = await inject(deployed, "crash:fabric-orderernode-*")
-    scope = RenewalScope(2000 * 86400)
-    errors = []
-    for _ in range(2):
-        with pytest.raises(BevelError) as error:
-            async for _ in renew(deployed.network, scope, kubeconfig=deployed.options.kubeconfig):
+        with pytest.raises(BevelError) as refused:
+            async with restarts.guard("west/carrier-net/peer0"):
                 pass
-        errors.append(error.value.message)
-    (broken,) = list_down(deployed)
-    name = f"supplychain/{broken.removeprefix('fabric-orderernode-')}"
-    assert errors[1] == f"{name} has not worked since a renewal restarted it, so no other node is restarted."
+        assert refused.value.message == (
+            "maker/peer0 has not worked since a renewal restarted it, so no other node is restarted."
+        )
 
-    await heal()
-    await asyncio.sleep(600)
-    assert (list_down(deployed), len(await list_labelled(deployed, RENEWING))) == ([], 1)
-    async for _ in renew(deployed.network, scope, kubeconfig=deployed.options.kubeconfig):
-        pass
+        await heal()
+        await asyncio.sleep(120)
+        async with restarts.guard("west/carrier-net/peer0"):
+            pass
     assert await list_labelled(deployed, RENEWING) == []

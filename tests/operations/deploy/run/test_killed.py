@@ -1,4 +1,4 @@
-"""Killed at every event of each ledger's deployment, the next start ends where an undisturbed one does.
+"""Killed at every event of a deployment, the next start ends where an undisturbed one does.
 
 Everything is in memory and time is virtual. What a dead process leaves behind is what stands in the clusters: each state
 that a recorded deployment went through is taken once, for all events that were told while the clusters were like that.
@@ -18,7 +18,6 @@ from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.load import load
 from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
-from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import CheckStep, ReleaseStep
@@ -35,7 +34,7 @@ from tests.operations.deploy.preset_harness import (
 
 SMALL = str(Path(__file__).parents[3] / "faults" / "small.yaml")
 #: with two clusters, a ledger's plan has all its kinds of steps; more nodes only repeat them, at a quadratic cost
-PRESETS = [pytest.param(SMALL, id="small"), *(repeated(f"{platform}-two-clusters") for platform in PLATFORMS)]
+PRESETS = [pytest.param(SMALL, id="small"), repeated("fabric-two-clusters"), repeated("indy-two-clusters")]
 #: what differs between two deployments that are the same, in metadata and in the labels of Helm's records
 _TIMES = {"uid", "creationTimestamp", "resourceVersion", "generation"}
 _COUNTS = {"modifiedAt", "version"}

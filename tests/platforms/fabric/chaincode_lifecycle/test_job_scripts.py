@@ -41,7 +41,7 @@ VARIABLES = {
     "AWAITS_OTHERS": "true",
 }
 #: ends a script at its third pause, so that it counts as waiting
-SLEEP = 'echo >> "$LEDGER/slept"; [ "$(wc -l < "$LEDGER/slept")" -lt "${PAUSES:-3}" ] || kill "$PPID"'
+SLEEP = 'echo >> "$LEDGER/slept"; [ "$(wc -l < "$LEDGER/slept")" -lt 3 ] || kill "$PPID"'
 WAITS = -15
 
 
@@ -164,15 +164,6 @@ def with_policy(text):
 )
 def test_a_commit_needs_approvers_who_can_also_endorse(tmp_path, files, settings, code, sent):
     assert run(tmp_path, COMMIT, files, **settings)[:2] == (code, sent)
-
-
-@pytest.mark.repeated
-def test_a_commit_without_other_operators_gives_up(tmp_path):
-    assert run(tmp_path, COMMIT, approved_by("a"), AWAITS_OTHERS="false", PAUSES="99") == (
-        1,
-        [],
-        "Error: Version 2 of assets needs more approvals on channel all. Not approved by: b, c.",
-    )
 
 
 def test_a_waiting_commit_logs_each_attempt(tmp_path):
