@@ -1,4 +1,4 @@
-"""HAProxy Ingress starts without an address. Of the gateways that an older version installed, only stuck ones change."""
+"""HAProxy Ingress starts without an address, and a deployment fixes an older one that is stuck waiting for it."""
 
 import asyncio
 import contextlib

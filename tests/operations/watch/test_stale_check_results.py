@@ -1,4 +1,4 @@
-"""A failed check does not count if a deployment has run since, or if its pod has become ready."""
+"""A failed check does not count if a deployment has run since."""
 
 from __future__ import annotations
 

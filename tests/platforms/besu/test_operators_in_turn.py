@@ -1,4 +1,4 @@
-"""Several operators found and change an Ethereum network with runs that never overlap."""
+"""Several operators found and change a Besu network with runs that never overlap."""
 
 from __future__ import annotations
 
