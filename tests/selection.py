@@ -1,7 +1,8 @@
 """Selects the tests to run.
 
 `--quick` runs the tests that `quick_set.toml` lists, and `--no-quick` runs all others. Tests that need Bevel's charts are
-deselected unless BEVEL_CHARTS is set.
+deselected unless BEVEL_CHARTS is set. Only further cases of a default test may be `repeated`, because code that the
+default run never executes stops working unnoticed.
 """
 
 from __future__ import annotations
@@ -47,6 +48,18 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     if config.option.quick and not any(file.is_relative_to(collection_path) for file in _QUICK_FILES):
         return True
     return None
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_pycollect_makeitem(collector: pytest.Collector, name: str, obj: object) -> Generator[None, object, object]:
+    """Refuse a test function whose cases are all `repeated`. One that is imported has its default cases where it is defined."""
+    cases = yield
+    is_own_function = isinstance(cases, list) and obj.__module__ == collector.module.__name__
+    if is_own_function and cases and all(case.get_closest_marker("repeated") for case in cases):
+        raise collector.CollectError(
+            f"{name} has only `repeated` cases. Run one of them by default, or delete the test."
+        )
+    return cases
 
 
 @pytest.hookimpl(tryfirst=True)

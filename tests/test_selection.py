@@ -1,8 +1,11 @@
-"""Check that the quick set covers the whole program, and that the GitHub workflow runs every stage of `.ci/run`."""
+"""Check the quick set, the rule for `repeated` cases, and that the GitHub workflow runs every stage of `.ci/run`."""
 
 from __future__ import annotations
 
+import os
 import re
+import subprocess
+import sys
 
 import pytest
 import yaml
@@ -42,3 +45,17 @@ def test_workflow_has_a_job_for_every_stage() -> None:
     (stages,) = re.findall(r"^all_stages=\((.*)\)$", (ROOT / ".ci/run").read_text("utf-8"), re.MULTILINE)
     jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text("utf-8"))["jobs"]
     assert set(stages.split()) == {*jobs.pop("stage")["strategy"]["matrix"]["stage"], *jobs}
+
+
+def test_a_function_without_a_default_case_is_refused(tmp_path) -> None:
+    for name, first_case in (("table", "1"), ("whole", "repeated(1)")):
+        marks = f"import pytest\nfrom tests.marks import repeated\n@pytest.mark.parametrize('n', [{first_case}, repeated(2)])"
+        (tmp_path / f"test_{name}.py").write_text(f"{marks}\ndef test_{name}(n): pass\n")
+    environ = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    environ["PYTHONPATH"] += f"{os.pathsep}{ROOT}"
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "tests.selection", "--collect-only"]
+    lines = subprocess.run(
+        command, cwd=tmp_path, env=environ, capture_output=True, text=True, check=False
+    ).stdout.splitlines()
+    assert lines[:3] == ["test_table.py::test_table[1]", "test_table.py::test_table[2]", ""]
+    assert "test_whole has only `repeated` cases. Run one of them by default, or delete the test." in lines

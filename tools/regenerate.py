@@ -41,10 +41,7 @@ GROUPS = {
     "plans": (Generator("tests/plan/regenerate.py"),),
     "charts": (Generator("tools/render_charts.py"),),
     # never with -n, because the workers would overwrite each other's results
-    "decisions": (
-        Generator("-m pytest -q tests/sequences -k test_table -m 'not repeated'"),
-        Generator("-m pytest -q tests/sequences/test_table_three_clusters.py tests/sequences/test_table_combined.py"),
-    ),
+    "decisions": (Generator("-m pytest -q tests/sequences -k test_table -m 'not repeated'"),),
     "screens": (Generator("-m pytest -q tests/ui"),),
 }
 

@@ -55,7 +55,7 @@ NOT_HERE = {
     r"\(code=0; for file in backups/": "needs age, and the reader's key and backups",
     r"python -m tests\.diagnosis\.record ": "needs the fault that the reader has added, and writes to the clone",
     r"(\.venv/bin/)?python tools/regenerate\.py": "for contributors; writes to the clone",
-    r"kubectl .* configmap outage |bevel-tui status fabric-three": "three clusters: tests/faults/test_cluster_outages.py",
+    r"kubectl .* configmap outage |bevel-tui status fabric-three": "needs three clusters",
     r"git (diff|pull)": "needs a Git clone",
     r"bevel-tui .*trade\.yaml --as ": "separate operators: tests/consortium follows the page, and carries bundles by hand",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",

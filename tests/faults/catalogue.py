@@ -32,7 +32,6 @@ MODULES = (
     "tests.faults.test_faults",
     "tests.faults.test_connections",
     "tests.faults.test_slow_faults",
-    "tests.control_plane.test_faults",
     "tests.operations.deploy.run.test_stored_state",
     "tests.operations.deploy.test_run",
 )

@@ -10,7 +10,7 @@ import logging
 import socket
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, Protocol, TypeVar, cast
+from typing import Any, Protocol, TypeVar, cast
 
 from bevel_tui.charts.pod_behaviour import ServedPort
 from bevel_tui.clusters.kube.client import KubeClient
@@ -230,8 +230,6 @@ class World:
     server_started: Callable[[Site, MutableObject], None] = lambda _site, _pod: None
     #: Maps each Vault Kubernetes auth path to its most recent binding, as (cluster, namespace, ServiceAccount).
     vault: dict[str, tuple[str, str, str]] = field(default_factory=dict)
-    #: Performs a container's ``manage`` or ``login`` step against a real Vault. If None, Vault is simulated.
-    vault_program: Callable[[Any, Literal["manage", "login"]], Awaitable[None]] | None = None
 
     def ledger(self, kind: type[L]) -> L:
         """Return a platform's sandbox-wide ledger state of type `kind`, creating it on first use."""

@@ -18,8 +18,15 @@ from bevel_tui.operations.deploy.plan_diff import Change
 from bevel_tui.plan.observed.installed_values import running
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
-from tests.cli.preset_operator import KINDS
 from tests.interop.adoption.manual_installation import HelmUser
+
+#: the kinds of objects that a deployed network consists of
+KINDS = [
+    ("v1", "Namespace"), ("v1", "ConfigMap"), ("v1", "Secret"), ("v1", "Service"), ("v1", "Pod"),
+    ("v1", "PersistentVolumeClaim"), ("apps/v1", "StatefulSet"), ("apps/v1", "Deployment"), ("batch/v1", "Job"),
+    ("storage.k8s.io/v1", "StorageClass"), ("getambassador.io/v3alpha1", "Mapping"),
+    ("getambassador.io/v3alpha1", "TCPMapping"),
+]  # fmt: skip
 
 Versions = dict[tuple[str, str, str, str], str]
 

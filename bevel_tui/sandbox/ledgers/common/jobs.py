@@ -49,9 +49,6 @@ async def vault_mgmt(context: PodContext) -> None:
 
     The sandbox does not run Vault. It imitates an unsealed Vault that has no key-value store.
     """
-    if context.world.vault_program is not None:
-        await context.world.vault_program(context, "manage")
-        return
     token = context.env.get("ROOT_TOKEN", "")
     if not token:
         raise context.fail("ERROR: Unable to retrieve. Http status: 403")
@@ -73,9 +70,6 @@ async def vault_login(context: PodContext) -> None:
     error_template = 'Vault token API call response: {{"errors":["{}"]}}\nError: Failed to obtain Vault token.'
     if not context.has_token:
         raise context.fail(error_template.format("missing jwt"))
-    if context.world.vault_program is not None:
-        await context.world.vault_program(context, "login")
-        return
     context.log("Getting vault Token...")
     path = context.env.get("KUBERNETES_AUTH_PATH", "")
     bound = context.world.vault.get(path)

@@ -326,23 +326,9 @@ async def start_node(context: PodContext) -> None:
     context.log(
         "Database migration scripts for core and app schemas complete. There are no outstanding database changes."
     )
-    await _start_java(context)
     await publish(context)
     started = (context.site.name, context.namespace, context.pod["metadata"]["name"], context.container)
     zone.started[started] = frozenset(zone.notaries)
-
-
-async def _start_java(context: PodContext) -> None:
-    """Wait for the node to start listening, or fail with exit code 137 if the container's probes time out first."""
-    container = next(each for each in context.pod["spec"]["containers"] if each["name"] == context.container)
-    needed = allowed = context.world.ledger(Zones).start_seconds
-    probe = container.get("startupProbe") or container.get("livenessProbe")
-    if probe:
-        repetitions = probe.get("failureThreshold", 3) - 1
-        allowed = probe.get("initialDelaySeconds", 0) + repetitions * probe.get("periodSeconds", 10)
-    await context.world.clock.sleep(min(needed, allowed))
-    if allowed < needed:
-        raise context.fail("", 137)
 
 
 async def run_logs_container(context: PodContext) -> None:

@@ -60,8 +60,6 @@ class Zones:
     """All Corda networks in the sandbox, keyed by the cluster and namespace of their network services."""
 
     all: dict[tuple[str, str], CompatibilityZone] = field(default_factory=dict)
-    #: Extra startup time of an open-source node, in seconds. A real node can take minutes on a busy machine.
-    start_seconds: float = 0.0
 
     def of(self, cluster: str, namespace: str) -> CompatibilityZone:
         """Return the zone of the network services in a namespace, creating it if necessary."""
