@@ -6,6 +6,8 @@
 The test runs in a forked process and in virtual time, so it may break anything, and does not really wait for timeouts.
 Its other fixtures must be synchronous. They must not patch bevel-tui, because the first test's fixtures are active during
 the shared deployment; use `monkeypatch` in the test's body instead. Outside Linux, each test deploys its own network.
+
+`with_copy_of` does the same for a network that any async context manager builds, such as those of `tests/past.py`.
 """
 
 from __future__ import annotations
@@ -22,6 +24,7 @@ import traceback
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -32,14 +35,20 @@ from bevel_tui.records.events import AnyEvent
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.kubeconfig_guard import guard_kubeconfigs
 from tests.sequences.forked_processes import run_in_copy
-from tests.virtual_clock import VirtualLoop, keep_helm_processes
+from tests.virtual_clock import VirtualLoop, _EarlierDatetime, keep_helm_processes, run_in_virtual_time
 
 SPEED = 30.0
 #: Starting all eight takes a quarter of a small deployment's CPU time. With two, releases still overlap.
 HELM_PROCESSES = 2
 _SHIPPED_PRESETS = Path(__file__).parents[1] / "presets"
-#: at most one network, by its preset; the tests that need it run one after the other
+#: at most one network, by its name; the tests that need it run one after the other
 _paused_networks: dict[str, _PausedNetwork] = {}
+#: the first error of each network that could not be built, because another attempt would only take as long to fail
+_build_errors: dict[str, BaseException] = {}
+
+#: Builds a network, with its files in the given empty folder, and yields what a test receives.
+NetworkBuilder = Callable[[Path], contextlib.AbstractAsyncContextManager[Any]]
+AsyncTest = Callable[..., Awaitable[None]]
 
 
 @dataclass(frozen=True)
@@ -53,18 +62,17 @@ class DeployedNetwork:
 
 
 @contextlib.asynccontextmanager
-async def _deploy_in_sandbox(preset: str) -> AsyncIterator[DeployedNetwork]:
+async def _deploy_in_sandbox(preset: str, folder: Path) -> AsyncIterator[DeployedNetwork]:
     network = api.load(preset)
     if network.name == "indy-one-cluster":  # nothing can close its node ports
         network = network.model_copy(update={"access": "public"})
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
-    with tempfile.TemporaryDirectory() as folder:
-        async with serve(specs, speed=SPEED, state_dir=Path(folder), domains=domains) as sandbox:
-            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, helm_processes=HELM_PROCESSES)
-            events = [event async for event in api.deploy(network, options)]
-            assert events[-1].outcome == "ok", events[-1]
-            yield DeployedNetwork(network, sandbox, options, events)
+    async with serve(specs, speed=SPEED, state_dir=folder, domains=domains) as sandbox:
+        options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, helm_processes=HELM_PROCESSES)
+        events = [event async for event in api.deploy(network, options)]
+        assert events[-1].outcome == "ok", events[-1]
+        yield DeployedNetwork(network, sandbox, options, events)
 
 
 def mark_deployed_copy(preset: str) -> pytest.MarkDecorator:
@@ -78,35 +86,50 @@ def _normalize_preset(preset: str) -> str:
     return str((shipped if shipped.exists() else Path(preset)).resolve())
 
 
-def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]], Callable[..., None]]:
+def with_deployed_copy(preset: str) -> Callable[[AsyncTest], Callable[..., None]]:
     """Decorate an async test whose first parameter is a `DeployedNetwork`. `preset` is a shipped preset's name, or a path."""
+    return with_copy_of(_normalize_preset(preset), functools.partial(_deploy_in_sandbox, preset))
 
-    def decorate(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
+
+def with_copy_of(name: str, build: NetworkBuilder) -> Callable[[AsyncTest], Callable[..., None]]:
+    """Decorate an async test whose first parameter is its own copy of what `build` yields.
+
+    Tests that give the same `name` share one network, and run in one worker. The folder that `build` receives is restored
+    after each test.
+    """
+
+    def decorate(test: AsyncTest) -> Callable[..., None]:
         @functools.wraps(test)
         def run_test(**fixtures: object) -> None:
             if sys.platform == "linux":
-                _deploy_once(preset).run_test(functools.partial(test, **fixtures))
+                _build_once(name, build).run_test(functools.partial(test, **fixtures))
             else:
-                asyncio.run(_deploy_and_run(preset, functools.partial(test, **fixtures)))
+                run_in_virtual_time(_build_and_run(build, functools.partial(test, **fixtures)))
 
         _, *fixture_parameters = inspect.signature(test).parameters.values()
         run_test.__signature__ = inspect.Signature(fixture_parameters)
-        return mark_deployed_copy(preset)(pytest.mark.sandbox(run_test))
+        return pytest.mark.starts_from(name)(pytest.mark.sandbox(run_test))
 
     return decorate
 
 
-async def _deploy_and_run(preset: str, test: Callable[[DeployedNetwork], Awaitable[None]]) -> None:
-    async with _deploy_in_sandbox(preset) as deployed:
-        await test(deployed)
+async def _build_and_run(build: NetworkBuilder, test: AsyncTest) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        async with build(Path(folder)) as network:
+            await test(network)
 
 
-def _deploy_once(preset: str) -> _PausedNetwork:
-    key = _normalize_preset(preset)
-    if key not in _paused_networks:
+def _build_once(name: str, build: NetworkBuilder) -> _PausedNetwork:
+    if name in _build_errors:
+        pytest.fail(f"An earlier test could not build {name}: {_build_errors[name]!r}", pytrace=False)
+    if name not in _paused_networks:
         _close_paused_network()
-        _paused_networks[key] = _PausedNetwork(preset)
-    return _paused_networks[key]
+        try:
+            _paused_networks[name] = _PausedNetwork(build)
+        except (Exception, pytest.fail.Exception) as error:
+            _build_errors[name] = error
+            raise
+    return _paused_networks[name]
 
 
 @atexit.register
@@ -116,31 +139,41 @@ def _close_paused_network() -> None:
 
 
 class _PausedNetwork:
-    """A deployed network whose event loop and clock stand still, so that all its copies start in the same state."""
+    """A network whose event loop and clock stand still, so that all its copies start in the same state."""
 
-    def __init__(self, preset: str) -> None:
+    def __init__(self, build: NetworkBuilder) -> None:
         self._loop = VirtualLoop()
         self._runner = asyncio.Runner(loop_factory=lambda: self._loop)
         self._stack = contextlib.AsyncExitStack()
-        self._deployed = self._run(self._stack.enter_async_context(_deploy_in_sandbox(preset)))
+        self._folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory()))
+        try:
+            self._network = self._run(self._stack.enter_async_context(build(self._folder)))
+        except Exception:
+            self._run(self._wait_for_helm_exit())
+            self.close()
+            raise
         self._run(self._wait_for_helm_exit())
 
-    def run_test(self, test: Callable[[DeployedNetwork], Awaitable[None]]) -> None:
+    def run_test(self, test: AsyncTest) -> None:
         """Run a test in a copy of this process, and fail with its traceback if it raises anything."""
         test_folder = Path.cwd()
 
         def run_and_report() -> None:
             try:
                 with contextlib.chdir(test_folder), guard_kubeconfigs():
-                    self._run(test(self._deployed))
+                    self._run(test(self._network))
                 self._run(self._wait_for_helm_exit())
             except BaseException:
                 traceback.print_exc(file=report)
                 report.flush()
 
-        with tempfile.TemporaryFile("w+") as report, tempfile.TemporaryDirectory() as empty_folder:
-            with contextlib.chdir(empty_folder):  # run_in_copy deletes and restores the current folder's contents
-                run_in_copy(self._loop, run_and_report)
+        with tempfile.TemporaryFile("w+") as report:
+            try:
+                with contextlib.chdir(self._folder):  # run_in_copy restores the current folder's contents
+                    run_in_copy(self._loop, run_and_report)
+            except BaseException:  # after a timeout, the folder still has the copy's changes
+                _close_paused_network()
+                raise
             report.seek(0)
             if failure := report.read():
                 pytest.fail(failure, pytrace=False)
@@ -150,6 +183,7 @@ class _PausedNetwork:
             monkeypatch.setattr(time, "time", self._loop.now)
             monkeypatch.setattr(time, "monotonic", self._loop.time)
             monkeypatch.setattr(time, "perf_counter", self._loop.time)
+            monkeypatch.setattr("bevel_tui.sandbox.ledger_certificates.datetime", _EarlierDatetime)
             return self._runner.run(coroutine)
 
     async def _wait_for_helm_exit(self) -> None:

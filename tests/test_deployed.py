@@ -1,5 +1,6 @@
 """Copies of a deployed network are independent, and a failure in a copy fails the test."""
 
+import contextlib
 import sys
 from pathlib import Path
 
@@ -7,7 +8,7 @@ import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
-from tests.deployed import with_deployed_copy
+from tests.deployed import with_copy_of, with_deployed_copy
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.skipif(sys.platform != "linux", reason="only Linux makes copies")]
 
@@ -35,3 +36,38 @@ def test_a_failed_assertion_in_a_copy_fails_the_test():
 
     with pytest.raises(pytest.fail.Exception, match="assert 'ok' == 'failed'"):
         expect_failed_deployment()
+
+
+def test_a_network_is_built_once_and_each_copy_has_its_files():
+    folders = []
+
+    @contextlib.asynccontextmanager
+    async def write_file(folder):
+        folders.append(folder)
+        (folder / "kept").write_text("original")
+        yield folder
+
+    @with_copy_of("a folder with one file", write_file)
+    async def change_files(folder):
+        assert {path.name: path.read_text() for path in folder.iterdir()} == {"kept": "original"}
+        (folder / "kept").write_text("changed")
+        (folder / "added").touch()
+
+    change_files()
+    change_files()
+    assert len(folders) == 1
+
+
+def test_a_network_that_cannot_be_built_is_only_tried_once():
+    @contextlib.asynccontextmanager
+    async def read_missing_file(folder):
+        yield (folder / "missing").read_text()
+
+    @with_copy_of("a missing file", read_missing_file)
+    async def do_nothing(text):
+        pass
+
+    with pytest.raises(FileNotFoundError):
+        do_nothing()
+    with pytest.raises(pytest.fail.Exception, match="FileNotFoundError"):
+        do_nothing()
