@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 import contextlib
 import copy
 import subprocess
@@ -13,9 +14,12 @@ from pathlib import Path
 import yaml
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deployed import HELM_PROCESSES, SPEED
@@ -156,6 +160,26 @@ class Consortium:
         """Return the UIDs of the pods of all StatefulSets and Deployments."""
         pods = (pod for site in self.sandbox.runtime.world.sites.values() for pod in site.view.all("Pod"))
         return {pod["metadata"]["uid"] for pod in pods if "job-name" not in pod["metadata"].get("labels", {})}
+
+    def locate_namespace(self, name):
+        """Return the simulated cluster of an organization in the agreed preset, and its namespace there."""
+        network = self.load(name)
+        (organization,) = (one for one in network.organizations if one.name == name)
+        return self.sandbox.runtime.world.sites[f"own-{organization.cluster}"], namespace_of(network, organization)
+
+    def read_secret(self, name, secret):
+        """Return the decoded entries of an organization's Secret."""
+        site, namespace = self.locate_namespace(name)
+        entries = site.view.get("Secret", namespace, secret)["data"]
+        return {key: base64.b64decode(value) for key, value in entries.items()}
+
+    async def delete_object(self, name, api_version, kind, object_name):
+        """Delete an object in an organization's namespace as its operator would, and return the object's reference."""
+        site, namespace = self.locate_namespace(name)
+        reference = ObjectRef(api_version, kind, object_name, namespace)
+        async with await KubeClient.connect(site.name, str(self.sandbox.kubeconfig)) as client:
+            assert await client.delete(reference), reference
+        return reference
 
     def locate_bundle(self, name):
         return Path(self.exchange["folder"], f"{name}.{ID}.yaml")
