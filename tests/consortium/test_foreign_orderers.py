@@ -18,6 +18,7 @@ from bevel_tui.sandbox.faults.cluster_faults import intercept_requests
 from bevel_tui.sandbox.faults.partition import set_firewall
 from tests.consortium.operators import describe_fabric, start_consortium
 from tests.diagnosis.ledger_snapshots import HEALTHY, NOW, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
+from tests.marks import repeated
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(600)
@@ -81,16 +82,30 @@ async def test_a_foreign_orderer_that_lags_is_not_polled_for_metrics():
     assert querier.figures == before
 
 
+@pytest.mark.parametrize(
+    ("consenters", "in_preset", "readings"),
+    [
+        pytest.param(
+            3,
+            3,
+            [(3, 0, "running"), (2, 0, "running"), (1, 7, "down"), (0, 9, "unknown"), (3, 0, "running")],
+            id="three",
+        ),
+        repeated(2, 2, [(2, 9, "unknown")], id="two-prove-no-leader"),
+        repeated(2, 3, [(2, 9, "awaiting")], id="two-while-the-preset-has-three"),
+    ],
+)
 @in_virtual_time
-async def test_status_follows_the_quorum_of_another_operators_orderers(tmp_path):
-    async with start_consortium(tmp_path, describe_peer_only(3)) as consortium:
+async def test_status_follows_the_quorum_of_another_operators_orderers(tmp_path, consenters, in_preset, readings):
+    """Each reading has the number of running orderers, and the exit code and state that `status` then reports."""
+    async with start_consortium(tmp_path, describe_peer_only(consenters)) as consortium:
         await consortium.take_turns()
-        codes = []
-        for count in (3, 2, 1, 0, 3):
-            await run_orderers(consortium, count)
-            code, state = await read_status(consortium)
-            codes.append((code, state))
-        assert codes == [(0, "running"), (0, "running"), (7, "down"), (9, "unknown"), (0, "running")]
+        if in_preset != consenters:
+            consortium.edit()["organizations"][0]["fabric"]["orderers"] = in_preset
+            await consortium.deploy("carrier")
+        for running, code, state in readings:
+            await run_orderers(consortium, running)
+            assert await read_status(consortium) == (code, state), running
 
 
 @in_virtual_time
@@ -115,23 +130,3 @@ async def test_status_tests_the_link_to_a_cluster_that_only_has_orderers(tmp_pat
         result = await consortium.run("carrier", "status PRESET")
         assert result.code == 9
         assert "? carrier's clients: a pod in west could not reach east" in result.output.splitlines()
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_two_orderers_that_respond_prove_no_leader(tmp_path):
-    async with start_consortium(tmp_path, describe_peer_only(2)) as consortium:
-        await consortium.take_turns()
-        await run_orderers(consortium, 2)
-        assert (await read_status(consortium))[0] == 9
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_two_consenters_prove_no_leader_while_the_preset_has_three(tmp_path):
-    async with start_consortium(tmp_path, describe_peer_only(2)) as consortium:
-        await consortium.take_turns()
-        consortium.edit()["organizations"][0]["fabric"]["orderers"] = 3
-        await consortium.deploy("carrier")
-        await run_orderers(consortium, 2)
-        assert await read_status(consortium) == (9, "awaiting")

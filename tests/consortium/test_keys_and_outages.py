@@ -14,6 +14,8 @@ from bevel_tui.records.steps import ObjectRef
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
 from tests.faults.besu_scenarios import delete_namespaces
 from tests.faults.first_runs import start_clusters
+from tests.marks import repeated
+from tests.past import with_past
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(1200)
@@ -37,7 +39,9 @@ async def carry_bundles_until_done(consortium):
                 bundle = await api.hand_over(consortium.load(name), finished.unsent, consortium.build_options())
                 for receiver in finished.unsent:
                     await api.take_over(consortium.load(receiver), bundle, consortium.build_options())
-    assert outcomes == {"ok"}
+        if outcomes == {"ok"}:
+            return
+    pytest.fail(f"The last round has ended with {outcomes}.")
 
 
 @in_virtual_time
@@ -113,46 +117,39 @@ async def test_a_repeated_key_command_prints_the_same_consortium_id(tmp_path):
         assert await read_ids("alpha") == [chosen]
 
 
-@pytest.mark.repeated
+@with_past("besu")
+async def test_an_exchange_that_is_down_delays_an_edit_and_loses_nothing(past):
+    consortium = past.consortium
+    repository = Path(consortium.exchange["git"])
+    away = repository.rename(consortium.folder / "away.git")
+    pods = consortium.list_pods()
+    add_node(consortium)
+    assert ((await consortium.deploy("maker")).code, consortium.list_pods()) == (Code.EXCHANGE_UNAVAILABLE, pods)
+
+    away.rename(repository)
+    assert (await consortium.deploy("maker")).outcome == "ok"
+    assert len(consortium.list_pods() - pods) == 1
+
+
+@pytest.mark.parametrize(("describe", "is_signed"), [(describe_besu, False), repeated(describe_fabric, True)])
 @in_virtual_time
-async def test_an_exchange_that_is_down_delays_an_edit_and_loses_nothing(tmp_path):
-    async with start_consortium(tmp_path, describe_besu(PAIR), "git") as consortium:
-        await consortium.take_turns()
-        repository = Path(consortium.exchange["git"])
-        away = repository.rename(tmp_path / "away.git")
-        pods = consortium.list_pods()
-        assert (await consortium.deploy("maker")).code == Code.EXCHANGE_UNAVAILABLE
-        add_node(consortium)
-        assert ((await consortium.deploy("maker")).code, consortium.list_pods()) == (Code.EXCHANGE_UNAVAILABLE, pods)
-
-        away.rename(repository)
-        await consortium.take_turns()
-        assert len(consortium.list_pods() - pods) == 1
-
-
-@pytest.mark.parametrize("describe", [describe_besu, pytest.param(describe_fabric, marks=pytest.mark.repeated)])
-@in_virtual_time
-async def test_a_running_network_starts_to_use_an_exchange_without_a_restart(tmp_path, describe):
-    async with start_consortium(tmp_path, describe(PAIR), is_signed=False) as consortium:
+async def test_a_running_network_starts_to_use_an_exchange_without_a_restart(tmp_path, describe, is_signed):
+    async with start_consortium(tmp_path, describe(PAIR), is_signed=is_signed) as consortium:
+        exchange, consortium.exchange = consortium.exchange, None
         await carry_bundles_until_done(consortium)
         pods = consortium.list_pods()
-        consortium.keys = {}
-        for name in PAIR:
-            await consortium.create_key(name)
+
+        if not is_signed:
+            consortium.keys = {}
+            for name in PAIR:
+                await consortium.create_key(name)
+        consortium.exchange = exchange
         for name in PAIR:
             assert (await consortium.deploy(name)).outcome == "ok"
             assert (consortium.list_applied(), consortium.locate_bundle(name).exists()) == ([], True)
         assert consortium.list_pods() == pods
         stored = await api.read_deployed(consortium.load("maker"), kubeconfig=str(consortium.sandbox.kubeconfig))
         assert stored.has_exchange
-
-
-@pytest.mark.repeated
-@in_virtual_time
-async def test_signed_bundles_are_carried_by_hand(tmp_path):
-    async with start_consortium(tmp_path, describe_fabric(), None) as consortium:
-        await carry_bundles_until_done(consortium)
-        assert len(consortium.channels["orders"].peers) == 3
 
 
 @pytest.mark.parametrize(("is_used", "owner"), [(False, "renamed"), (True, "trade")])
