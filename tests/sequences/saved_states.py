@@ -66,7 +66,7 @@ class SavedStates:
         self._resources.close()
 
     def _start(self, setup: Setup) -> None:
-        _import_product()
+        import_product()
         folder = self._resources.enter_context(make_scratch_folder())
         self._connection, other_end = Pipe()
         self._resources.enter_context(self._connection)
@@ -114,7 +114,7 @@ def _run_and_serve(connection: Connection, environment: OperatorEnvironment, sta
 
 
 @functools.cache
-def _import_product() -> None:
+def import_product() -> None:
     """Import what commands import lazily, or each copy of the process would do it again."""
     for module in pkgutil.walk_packages(bevel_tui.__path__, "bevel_tui."):
         if not re.search(r"\.(ui|_\w+|assistant)\b", module.name):

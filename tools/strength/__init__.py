@@ -4,7 +4,7 @@ Both need Python 3.14, which reports each branch once and then runs at full spee
 
     python -m tools.strength.measure -n auto -m 'not repeated'   # the arguments are pytest's
     python -m tools.strength.report                              # branch coverage, and the costly tests that add none
-    pytest -p tools.strength.plant_bugs --bugs 30 --seed 1 -q    # see that module for its options
+    python -m pytest -p tools.strength.plant_bugs --bugs 30      # see that module for its options
 
 The measurements are kept in the environment's folder. Measuring a test again replaces its result, and a change to the
 source outdates the results for that file.

@@ -35,7 +35,7 @@ _GUARDED_FOLDERS = (
 )
 _SURVIVED = "survived"
 #: A bug can cause an endless loop. Its tests are stopped after this multiple of their CPU time, plus some seconds.
-_HANG_FACTOR, _HANG_SECONDS = 10, 60
+_HANG_FACTOR, _HANG_SECONDS = 3, 10
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -110,10 +110,13 @@ def _try_bug(config: pytest.Config, bug: Bug, functions: Sequence[FunctionType],
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtestloop(session: pytest.Session) -> bool:
+    from tests.sequences.saved_states import import_product  # the tests are not on the path when plugins load
+
     config, store = session.config, load_store()
     measured = [(item, store.tests[item.nodeid]) for item in session.items if item.nodeid in store.tests]
     tests = [(item, test.seconds, test.hits) for item, test in sorted(measured, key=lambda pair: pair[1].seconds)]
     bugs = _draw_bugs(config.option)
+    import_product()
     gc.unfreeze()  # frozen functions could not be found
     functions = {path: _list_functions(bug) for path, bug in {bug.path: bug for bug in bugs}.items()}
     gc.freeze()

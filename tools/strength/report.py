@@ -17,10 +17,10 @@ _LISTED_TESTS = 40
 
 
 def walk_code(code: CodeType) -> Iterator[CodeType]:
-    """Yield a code object and all that are nested in it."""
+    """Yield a code object and all that are nested in it, except those that evaluate annotations."""
     yield code
     for constant in code.co_consts:
-        if isinstance(constant, CodeType):
+        if isinstance(constant, CodeType) and constant.co_name != "__annotate__":
             yield from walk_code(constant)
 
 
