@@ -55,6 +55,8 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         return (yield)
     finally:
         work = _take_work()
+        if not work["helm_runs"] and not item.get_closest_marker("sandbox"):
+            del work["deployments"]  # on clusters in memory, they take milliseconds
         if _LOG and work:
             with Path(_LOG).open("a") as log:
                 log.writelines(f"{_name_part(item)}\t{kind}\t{count}\t{item.nodeid}\n" for kind, count in work.items())

@@ -13,6 +13,7 @@ _SAMPLE = """
 import os, subprocess, sys
 import pytest
 
+@pytest.mark.sandbox
 def test_in_process():
     sys.audit("bevel_tui.execute", "trade")
 
@@ -26,8 +27,9 @@ def test_in_fork():
 def test_in_program():
     subprocess.run([sys.executable, "-c", "import bevel_tui"], check=True)
 
-def test_free():
+def test_in_memory():
     import bevel_tui
+    sys.audit("bevel_tui.execute", "trade")
 """
 
 
