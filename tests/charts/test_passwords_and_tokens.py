@@ -22,6 +22,7 @@ from tests.charts.credential_checks import (
 )
 from tests.charts.rendering import from_bevels_charts, resolved
 from tests.charts.shipped_presets import PRESETS, describe_shape, list_releases, read_preset
+from tests.sampling import sample_presets
 from tests.tools import binaries
 
 
@@ -33,13 +34,9 @@ def list_problems(steps: list[ReleaseStep], rendered: list[Any]) -> list[str]:
     return [problem for step, objects in zip(steps, rendered, strict=True) for problem in find_problems(step, objects)]
 
 
+@pytest.mark.parametrize("with_everything", [False, True], ids=["plain", "with-everything"])
 @pytest.mark.parametrize(
-    ("preset", "with_everything"),
-    [
-        pytest.param(path, flag, id=f"{path.stem}{suffix}")
-        for path in PRESETS
-        for flag, suffix in ((False, ""), (True, "-with-everything"))
-    ],
+    "preset", sample_presets(PRESETS, "besu-two-clusters", "corda-two-clusters"), ids=lambda path: path.stem
 )
 def test_placeholder_charts_show_no_password_or_token(preset: Path, with_everything: bool) -> None:
     steps = list_releases(read_preset(preset, with_everything=with_everything))

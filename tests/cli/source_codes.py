@@ -10,7 +10,7 @@ from __future__ import annotations
 import ast
 from collections import defaultdict
 from collections.abc import Iterator
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import pairwise, product
 from pathlib import Path
 from typing import NamedTuple
@@ -70,6 +70,12 @@ class Scope:
                     for alias in node.names:
                         bindings[alias.name].append((node, None))
         return bindings
+
+
+@cache
+def make_class_scope(definition, module):
+    """Return the scope of a class. It is shared, because each use of an enumeration would otherwise walk its members."""
+    return Scope(definition, module.path, module)
 
 
 class Source:
@@ -147,7 +153,7 @@ class Source:
                     if isinstance(definition, ast.Module):
                         return self._look_up(name, module)
                     if isinstance(definition, ast.ClassDef):
-                        return self._look_up(name, Scope(definition, module.path, module))
+                        return self._look_up(name, make_class_scope(definition, module))
                     if isinstance(definition, FUNCTIONS):
                         return []
                 fields = self.fields.get(name, [])

@@ -42,9 +42,11 @@ def list_headings(*words):
     return re.findall(r"^# (.*)", run_help(*words).output, re.MULTILINE)
 
 
-@cache
+find_entries_once = cache(find_entries)
+
+
 def list_kinds(name):
-    return {entry.kind for entry in find_entries(name) if entry.name == name or entry.pattern or "/" in name}
+    return {entry.kind for entry in find_entries_once(name) if entry.name == name or entry.pattern or "/" in name}
 
 
 def is_explained(name, use):
@@ -56,7 +58,7 @@ def is_explained(name, use):
 @pytest.mark.timeout(180)
 def test_the_catalogue_and_the_source_have_the_same_codes():
     names = {*Code, effects.IDENTITY, effects.CERTIFICATE}
-    missing = {name: "records" for name in names if not find_entries(name)}
+    missing = {name: "records" for name in names if not find_entries_once(name)}
     for use in Source(PACKAGE).list_uses():
         if use.receiver == "Participation":  # its codes are never printed
             continue
@@ -66,7 +68,7 @@ def test_the_catalogue_and_the_source_have_the_same_codes():
                 missing[name] = use.place
     assert missing == {}, "explain these in bevel_tui/cli/codes/"
     own_entries = [entry for group in read_groups() for entry in group.codes if not entry.name.isupper()]
-    used = {entry.name for name in names for entry in find_entries(name)}
+    used = {entry.name for name in names for entry in find_entries_once(name)}
     assert [entry.name for entry in own_entries if entry.name not in used] == []
 
 

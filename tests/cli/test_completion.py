@@ -10,13 +10,15 @@ from pathlib import Path
 
 import pytest
 
+from tests.marks import repeated
+
 
 @pytest.mark.skipif(shutil.which("bash") is None, reason="needs bash")
 @pytest.mark.parametrize(
     ("typed", "offered"),
     [
-        ("bevel-tui pl", "plan"),
-        ("bevel-tui plan --d", "--diff"),
+        repeated("bevel-tui pl", "plan"),
+        repeated("bevel-tui plan --d", "--diff"),
         ("bevel-tui plan --preset besu-two", "besu-two-clusters"),
         ("bevel-tui handoff imp", "import"),
     ],

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.marks import repeated
+
 FIXTURES = Path(__file__).parents[1] / "diagnosis" / "fixtures"
 
 
@@ -99,7 +101,9 @@ def test_no_cluster_that_answers_ends_with_three(bevel, write_snapshot) -> None:
     assert done.returncode == 3 and "API-DOWN" in done.stdout
 
 
-@pytest.mark.parametrize("text", ["", "[1, 2]", '{"version": "x"}', '{"version": 1, "taken": "x"}', "\x00\x01"])
+@pytest.mark.parametrize(
+    "text", [repeated(""), "[1, 2]", repeated('{"version": "x"}'), '{"version": 1, "taken": "x"}', repeated("\x00\x01")]
+)
 def test_what_is_no_snapshot_is_said_in_one_sentence(bevel, tmp_path: Path, text: str) -> None:
     path = tmp_path / "x.json"
     path.write_text(text)

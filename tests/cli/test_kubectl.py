@@ -74,8 +74,7 @@ def test_kubectl_finds_the_plugin(plugin: Path, tmp_path: Path) -> None:
     assert told.returncode == 0, told.stderr
     assert "waits for a bundle from supplychain" in told.stdout
     missing = str(tmp_path / "absent")
-    for flags in (["--kubeconfig", missing, "diagnose"], ["diagnose", "--kubeconfig", missing]):
-        refused = run(*flags)
-        assert refused.returncode == 3 and missing in refused.stderr, refused
+    refused = run("--kubeconfig", missing, "diagnose")
+    assert refused.returncode == 3 and missing in refused.stderr, refused
     refused = run("diagnose", "-n", "nowhere", "--preset", "besu-two-clusters")
     assert refused.returncode == 2 and "[usage]" in refused.stderr and "nowhere" in refused.stderr

@@ -10,6 +10,7 @@ import pytest
 from bevel_tui.cli.common.options import PlaceOrFormat
 from tests.cli.command_tree import COMMANDS
 from tests.cli.conftest import Run
+from tests.marks import repeated
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 
 
@@ -31,7 +32,9 @@ def test_markdown_is_rendered_on_a_terminal_only(tmp_path: Path, bevel: Run) -> 
         assert "# WL-ZERO" not in person.written
 
 
-@pytest.mark.parametrize("code", ["POD-CRASH", "dns-address", "dns-wrong-address", "lease-held"])
+@pytest.mark.parametrize(
+    "code", ["POD-CRASH", repeated("dns-address"), repeated("dns-wrong-address"), repeated("lease-held")]
+)
 def test_help_explains_codes_of_findings_checks_and_errors(bevel: Run, code: str) -> None:
     assert code in bevel("help", code).stdout
 

@@ -33,6 +33,8 @@ from tests.diagnosis.ledger_snapshots import describe_network, take_snapshot
 from tests.diagnosis.write_trials import WALLET, add_write_trials
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
 from tests.laws.sample_networks import NODES, make_network
+from tests.marks import repeat_except
+from tests.sampling import count_examples
 from tests.ui.dashboard import sample_snapshots
 from tests.ui.dashboard.sample_snapshots import two_networks
 
@@ -55,6 +57,20 @@ SNAPSHOTS = {
     **{name: getattr(sample_snapshots, name) for name in SAMPLES},
     **{f"{ledger}-pods": partial(observe_pods, ledger) for ledger in NODES},
 }
+
+
+#: the boards that differ most in their marks, causes and unknown cells
+TELLING = (
+    *SAMPLES,
+    "besu-absent-validators",
+    "besu-leaked-subscriptions",
+    "besu-their-validator-stopped",
+    "fabric-stale-override-after-restart",
+    "fabric-their-servers-stopped",
+    "fabric-wrong-tls-secret-after-start",
+    "indy-pods",
+)
+each_snapshot = pytest.mark.parametrize("name", repeat_except(SNAPSHOTS, *TELLING))
 
 
 def examine(snapshot):
@@ -89,14 +105,14 @@ def assert_same_cells(snapshot, diagnosis, board, width, *, unicode):
             assert text in {" ".join(filter(None, (signs, numbers, words))) for words in (cell.words, cell.short_words)}
 
 
-@pytest.mark.parametrize("name", SNAPSHOTS)
+@each_snapshot
 def test_both_commands_print_the_cells_of_the_board(name):
     snapshot, diagnosis, _, board = load(name)
     assert_same_cells(snapshot, diagnosis, board, 80, unicode=False)
     assert_same_cells(snapshot, diagnosis, board, 200, unicode=True)
 
 
-@settings(max_examples=25, deadline=None)
+@settings(max_examples=count_examples(8, 25), deadline=None)
 @given(st.data(), st.sampled_from(["fabric", "besu"]), st.integers(80, 200), st.booleans())
 def test_both_commands_print_the_cells_of_the_board_whichever_nodes_hang(data, ledger, width, unicode):
     network = describe_network(ledger, *((*place, 2, 1) for place in CLUSTERS.items()), chaincodes=False)
@@ -108,7 +124,7 @@ def test_both_commands_print_the_cells_of_the_board_whichever_nodes_hang(data, l
         assert [mark.state != "ok" for mark in marks if mark.release == node.release] == [True]
 
 
-@pytest.mark.parametrize("name", SNAPSHOTS)
+@each_snapshot
 def test_each_number_on_the_board_has_a_cause_of_three_lines_or_five_with_a_manual_change(name):
     snapshot, diagnosis, situation, board = load(name)
     text = run(print_status, snapshot, diagnosis).replace(f"     {situation.explanation.outlook}\n", "", 1)
@@ -125,7 +141,7 @@ def test_each_number_on_the_board_has_a_cause_of_three_lines_or_five_with_a_manu
         assert re.search(rf"^[✗!i] {number} .*\[{cause.finding.code}\]$", detailed, re.MULTILINE)
 
 
-@pytest.mark.parametrize("name", SNAPSHOTS)
+@each_snapshot
 def test_each_question_mark_has_a_line_that_says_why(name):
     snapshot, diagnosis, _, board = load(name)
     drawn = "\n".join(map(strip_styles, draw_board(board, Canvas(200)).lines))
@@ -136,7 +152,7 @@ def test_each_question_mark_has_a_line_that_says_why(name):
         assert reason and any(line.startswith("? ") and line.endswith(f": {reason}") for line in lines)
 
 
-@pytest.mark.parametrize("name", SNAPSHOTS)
+@each_snapshot
 def test_the_preview_never_reports_success_or_a_tick_without_a_test(name):
     snapshot, *_ = load(name)
     board = build_partial_board(snapshot)

@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.node_metrics import ReadOutcome
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.system import loop_delays
 from tests.diagnosis.ledger_snapshots import describe_network, fabric_pages, per_cluster, take_snapshot
+from tests.marks import repeat_except
 
 CLUSTERS = ("east", "west", "north")
 LOST_READ = ReadOutcome("silent", 'desc = "transport: Error while dialing: dial tcp 192.0.2.1:443: i/o timeout"')
@@ -101,7 +102,7 @@ FAULTS = {
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("fault", repeat_except(FAULTS, "none", "one cluster is cut off", "all"))
 async def test_requests_grow_with_the_number_of_nodes(fault):
     small, large = FakeNetwork(12, FAULTS[fault]), FakeNetwork(36, FAULTS[fault])
     await small.query()

@@ -10,11 +10,12 @@ import yaml
 
 from bevel_tui.diagnosis.diagnose import diagnose, diagnose_objects
 from bevel_tui.diagnosis.snapshot_file import from_tree
+from tests.sampling import sample_every
 
 RECORDINGS = sorted((Path(__file__).parent / "fixtures").glob("*/must-sandbox-*.yaml"))
 
 
-@pytest.mark.parametrize("path", RECORDINGS, ids=lambda path: path.stem.removeprefix("must-sandbox-"))
+@pytest.mark.parametrize("path", sample_every(4, RECORDINGS), ids=lambda path: path.stem.removeprefix("must-sandbox-"))
 def test_deployment_and_diagnose_agree(path):
     snapshot = from_tree(yaml.load(path.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))["snapshot"])
     first = diagnose_objects(snapshot.clusters[0], frozenset())[0]

@@ -38,6 +38,7 @@ from tests.diagnosis.ledger_snapshots import (
     per_cluster,
     take_snapshot,
 )
+from tests.marks import repeated
 
 #: how the Ledger line names each hop
 WORDS = {
@@ -89,7 +90,7 @@ def assert_commands_agree(snapshot, findings):
     return hops
 
 
-@pytest.mark.parametrize("seeds", [range(300), pytest.param(range(300, 1200), marks=pytest.mark.repeated)])
+@pytest.mark.parametrize("seeds", [range(120), repeated(range(120, 1000))])
 def test_causes_fit_all_observations_and_all_commands_agree(seeds):
     named_hops = set()
     failures = []

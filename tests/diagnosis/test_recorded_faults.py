@@ -12,16 +12,37 @@ from tests.diagnosis.recorded_cluster import read_cluster
 from tests.diagnosis.reported import RECORDED, ReportedFault, evaluate
 from tests.diagnosis.reported.builders import cluster_component, merge, running_pod, unscheduled
 from tests.diagnosis.reported.collection import collect
+from tests.marks import repeat_except
+
+#: every fifth fault, and those that need rules of their own
+SAMPLE = {
+    *(fault.name for fault in RECORDED[::5]),
+    "init-containers-without-limits",
+    "gateway-finds-its-ports-taken",
+    "load-balancer-of-another-version",
+    "gateway-needs-more-file-descriptors",
+    "volumes-of-one-pod-in-two-zones",
+    "flux-chart-path-wrong",
+    "setup-script-of-a-volume-gets-no-folder",
+    "load-balancer-without-nodes",
+    "pod-behind-a-gate",
+    "namespace-waits-for-an-api",
+    "memory-limit-with-the-wrong-unit",
+    "weave-does-not-answer",
+    "pull-secret-missing",
+    "name-service-without-its-role",
+}
 
 
 @cache
-def read_faults() -> dict[str, ReportedFault]:
-    return {fault.name: fault for fault in collect(RECORDED)}
+def read_faults(*, is_sampled: bool) -> dict[str, ReportedFault]:
+    """Collect the faults of the default run, or all others. Collecting many at once is cheaper."""
+    return {fault.name: fault for fault in collect(one for one in RECORDED if (one.name in SAMPLE) == is_sampled)}
 
 
-@pytest.mark.parametrize("name", [fault.name for fault in RECORDED])
+@pytest.mark.parametrize("name", repeat_except([fault.name for fault in RECORDED], *SAMPLE))
 def test_a_recorded_fault_is_named_exactly(name: str) -> None:
-    judged = evaluate(read_faults()[name])
+    judged = evaluate(read_faults(is_sampled=name in SAMPLE)[name])
     assert (judged.grade, judged.heals) == ("exact", True), judged.first
 
 

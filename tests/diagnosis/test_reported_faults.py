@@ -7,6 +7,7 @@ import pytest
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from tests.diagnosis.reported import KNOWN, REPORTED, UNSOLVED, ReportedFault, evaluate
 from tests.diagnosis.reported.collection import collect
+from tests.marks import repeat_except
 
 
 @pytest.mark.parametrize("fault", REPORTED, ids=lambda fault: fault.name)
@@ -15,7 +16,23 @@ def test_a_reported_fault_is_named_exactly(fault: ReportedFault) -> None:
     assert (judged.grade, judged.heals) == ("exact", True), judged.first
 
 
-@pytest.mark.parametrize("name", UNSOLVED)
+#: the unsolved faults that reach rules which no solved one does
+TELLING = (
+    "replicas-may-not-share-the-only-node",
+    "injector-adds-its-sidecar-on-every-update",
+    "two-routes-with-one-name",
+    "job-writes-a-key-to-vault-without-quotes",
+    "plenum-with-a-newer-base58",
+    "storage-manager-without-iscsi",
+    "host-with-a-wrong-expression",
+    "backend-verified-without-an-authority",
+    "gateway-drops-the-user-list-of-an-edited-secret",
+    "pod-on-a-deleted-machine-stops-karpenter",
+    "script-without-jq",
+)
+
+
+@pytest.mark.parametrize("name", repeat_except(UNSOLVED, *TELLING))
 def test_an_unsolved_fault_keeps_its_grade(name: str) -> None:
     (fault,) = collect(fault for fault in KNOWN if fault.name == name)
     rising = ("missed", "rough", "exact")

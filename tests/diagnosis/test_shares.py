@@ -22,6 +22,7 @@ from tests.diagnosis.ledger_snapshots import (
     read_line,
     take_snapshot,
 )
+from tests.sampling import sample_every
 
 FABRIC = ("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1), ("bank", "east", 0, 1))
 ORDERER, PEER, SERVER = "maker/orderer3", "carrier/peer0", "carrier/cc-assets"
@@ -63,7 +64,7 @@ def read_health(snapshot):
     return evaluate_health(snapshot, snapshot.networks[0])
 
 
-@pytest.mark.parametrize("faults", SINGLES + PAIRS, ids=str)
+@pytest.mark.parametrize("faults", [*SINGLES, *sample_every(3, PAIRS)], ids=str)
 def test_exactly_the_broken_nodes_get_findings_while_the_ledger_works(faults):
     snapshot = break_nodes(faults)
     health = read_health(snapshot)

@@ -11,6 +11,7 @@ import pytest
 
 from bevel_tui.network.load import load
 from tests.faults.catalogue import fault
+from tests.marks import repeated
 from tests.operations.deploy.conftest import MemoryCluster
 from tests.operations.deploy.preset_harness import (
     PresetHarness,
@@ -63,7 +64,7 @@ class SlowWorld(PresetHarness):
     "slow API",
     "at 2 s per request (virtual time) a network deploys within the budgets, and a second run changes nothing",
 )
-@pytest.mark.parametrize("preset", ["fabric-two-clusters", "indy-two-clusters"])
+@pytest.mark.parametrize("preset", ["fabric-two-clusters", repeated("indy-two-clusters")])
 def test_an_api_server_that_takes_two_seconds_per_request(preset: str, monkeypatch: pytest.MonkeyPatch) -> None:
     network = load(preset)
     for name in make_secret_variables(network):

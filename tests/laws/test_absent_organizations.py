@@ -19,6 +19,7 @@ from bevel_tui.records.errors import BevelError, Code
 from tests.laws import sample_networks
 from tests.laws.cases import BASES, CASES
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeat_except
 from tests.network.documents import build_network
 from tests.operations.deploy.absence.outages import TRADE, edit
 
@@ -30,7 +31,7 @@ def propose_without(ledger, name, *changes, **options):
     return sample_networks.deploy_in_turn((ledger,)).propose(wanted, left_alone=(name,), **options)
 
 
-@pytest.mark.parametrize("ledger", sample_networks.NODES)
+@pytest.mark.parametrize("ledger", repeat_except(sample_networks.NODES, "besu", "fabric", "indy"))
 def test_a_pod_setting_stays_pending_and_no_step_waits_for_it(ledger):
     proposal = propose_without(ledger, "gamma", LABELS)
     assert proposal.error is None and list(proposal.pending) == ["gamma"]

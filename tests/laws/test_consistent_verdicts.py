@@ -155,7 +155,7 @@ def check_stop(world, meter, node, is_permitted):
         assert not is_permitted, node
 
 
-@pytest.mark.parametrize("seeds", [range(8), repeated(range(8, 32))], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(6), repeated(range(6, 32))], ids=["few", "many"])
 @pytest.mark.parametrize("ledger", LAYOUTS)
 def test_every_command_gives_the_same_verdict(ledger, seeds, tmp_path, monkeypatch):
     for seed in seeds:

@@ -25,6 +25,8 @@ from tests.laws.sample_networks import (
     list_gateways,
     make_network,
 )
+from tests.marks import repeat_except
+from tests.sampling import count_examples
 
 #: the field that counts a ledger's members, and how many of n it needs for good. Others vote leaving members out
 QUORUMS = {
@@ -35,6 +37,10 @@ QUORUMS = {
 NEIGHBOUR_PORTS = "15010-15043"
 WIDE, NARROW = ("10.0.0.0/8",), ("10.1.0.0/16",)
 ledgers = pytest.mark.parametrize("ledger", NODES)
+
+
+def sample_ledgers(*always):
+    return pytest.mark.parametrize("ledger", repeat_except(NODES, *always))
 
 
 def draw_cases(count):
@@ -112,7 +118,7 @@ def check_sharing(proposal, wanted, neighbour):
 ranges = st.sampled_from([(), WIDE, NARROW])
 
 
-@ledgers
+@sample_ledgers("besu", "fabric", "indy")
 @draw_cases(2)
 @given(
     st.sampled_from(list(WAYS)),
@@ -185,8 +191,8 @@ def deploy_twice(ledger):
     return deploy_in_turn((ledger,), (ledger, None, "trade", ORGANIZATIONS, PRODUCTION))
 
 
-@ledgers
-@draw_cases(6)
+@sample_ledgers("besu", "fabric", "corda")
+@draw_cases(count_examples(2, 6))
 @given(st.sampled_from(list(COMMANDS)), st.sampled_from(list(MIX_UPS)), st.sampled_from(SITES), st.booleans())
 @example("purge", "lead_to_namesake", "west", False)
 @example("purge", "lead_to_namesake_without_records", "west", False)
@@ -216,7 +222,7 @@ def test_a_cluster_returns_from_an_older_backup():
     assert world.propose(network, allowed=("old-nodes",)).error is None
 
 
-@ledgers
+@sample_ledgers("besu", "fabric", "indy", "corda")
 def test_documented_operations_need_no_consent_except_to_give_up_a_cluster(ledger):
     world, network = deploy_in_turn((ledger,)), make_network(ledger)
     for command in COMMANDS.values():
@@ -232,11 +238,12 @@ def test_documented_operations_need_no_consent_except_to_give_up_a_cluster(ledge
     assert resumed.error is None and not resumed.removed
 
 
-@ledgers
-@draw_cases(3)
+@sample_ledgers("besu", *QUORUMS)
+@draw_cases(count_examples(1, 3))
 @given(st.lists(st.sampled_from(ORGANIZATIONS[1:]), min_size=1, unique=True), st.booleans())
 @example(["beta"], False)
 @example(["beta"], True)
+@example(["gamma", "beta"], False)
 def test_no_removal_costs_the_quorum_without_consent(ledger, leaving, is_stopped):
     world, members = deploy_in_turn((ledger,)), ORGANIZATIONS
     if is_stopped:
@@ -264,7 +271,7 @@ def test_no_removal_costs_the_quorum_without_consent(ledger, leaving, is_stopped
         ("fabric", "allchannel/consenters", "gamma"),
     ],
 )
-@draw_cases(4)
+@draw_cases(count_examples(1, 4))
 @given(st.integers(0, 5))
 @example(0)
 @example(4)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from itertools import product
 
 import pytest
 
@@ -32,6 +33,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.laws import sample_networks
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeat_except
 from tests.platforms.networks import besu
 
 LONDON = {"evm_version": "london", "block_period": 6}
@@ -119,12 +121,19 @@ HISTORIES = {
 }
 
 
-@pytest.mark.parametrize("lost", ["all", "founding", "later"])
-@pytest.mark.parametrize("edits", HISTORIES.values(), ids=HISTORIES)
-def test_nodes_keep_their_rules_without_the_record(edits, lost):
+@pytest.mark.parametrize(
+    ("history", "lost"),
+    repeat_except(
+        product(HISTORIES, ["all", "founding", "later"]),
+        ("fork", "all"),
+        ("gas", "founding"),
+        ("blocks, then times", "later"),
+    ),
+)
+def test_nodes_keep_their_rules_without_the_record(history, lost):
     model = Chain(chain(**LONDON))
     first_records = {uid: {r: o for r, o in each.items() if r.namespace == HOME} for uid, each in model.objects.items()}
-    for edit in edits:
+    for edit in HISTORIES[history]:
         last = model.deploy(chain(**edit))
     if lost == "later":
         for uid, records in first_records.items():

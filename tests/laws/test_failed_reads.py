@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from base64 import b64encode
 from functools import partial
+from itertools import product
 from random import Random
 
 import pytest
@@ -19,10 +20,12 @@ from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
+from tests.marks import repeat_except, repeated
 from tests.plan.decide.move_model import CLAIM, deploy_layout, find_refusal
+from tests.sampling import count_examples
 
 ERRORS = (Forbidden(Code.ACCESS_DENIED, "Denied."), NoAnswer(Code.CLUSTER_UNREACHABLE, "Timed out."))
-RANDOM_SETS = 30
+RANDOM_SETS = count_examples(4, 30)
 
 
 def restore_beside_running_nodes(model):
@@ -136,29 +139,31 @@ def clean_up_beside_external_dns(model):
     return model.clean_up
 
 
-@pytest.mark.parametrize("layout", ["whole-besu", "all-orderers"])
+#: each scenario, with the layout that the default run gives it
+SCENARIOS = {
+    restore_beside_running_nodes: "all-orderers",
+    restore_beside_a_stuck_pod: "whole-besu",
+    restore_over_a_rehearsal: "whole-besu",
+    restore_over_the_stale_original: "all-orderers",
+    deploy_beside_running_nodes: "whole-besu",
+    deploy_an_older_copy: "all-orderers",
+    deploy_the_old_cluster_beside_the_new_one: "whole-besu",
+    resume_a_move_after_the_old_nodes_restarted: "whole-besu",
+    deploy_the_retired_cluster: "whole-besu",
+    deploy_an_interrupted_restore: "whole-besu",
+    deploy_over_another_networks_volumes: "all-orderers",
+    purge_the_retired_cluster: "all-orderers",
+    clean_up_the_live_cluster: "whole-besu",
+    clean_up_a_cluster_that_was_restored_in_place: "all-orderers",
+    clean_up_running_nodes: "all-orderers",
+    clean_up_newer_volumes: "all-orderers",
+    clean_up_the_only_keys: "whole-besu",
+    clean_up_beside_external_dns: "whole-besu",
+}
+
+
 @pytest.mark.parametrize(
-    "prepare",
-    [
-        restore_beside_running_nodes,
-        restore_beside_a_stuck_pod,
-        restore_over_a_rehearsal,
-        restore_over_the_stale_original,
-        deploy_beside_running_nodes,
-        deploy_an_older_copy,
-        deploy_the_old_cluster_beside_the_new_one,
-        resume_a_move_after_the_old_nodes_restarted,
-        deploy_the_retired_cluster,
-        deploy_an_interrupted_restore,
-        deploy_over_another_networks_volumes,
-        purge_the_retired_cluster,
-        clean_up_the_live_cluster,
-        clean_up_a_cluster_that_was_restored_in_place,
-        clean_up_running_nodes,
-        clean_up_newer_volumes,
-        clean_up_the_only_keys,
-        clean_up_beside_external_dns,
-    ],
+    ("prepare", "layout"), repeat_except(product(SCENARIOS, ["whole-besu", "all-orderers"]), *SCENARIOS.items())
 )
 def test_a_failed_read_never_lifts_a_refusal(prepare, layout):
     model = deploy_layout(layout)
@@ -194,8 +199,15 @@ def vote_in_bank():
     return model
 
 
-@pytest.mark.parametrize("propose", [remove_bank, purge_bank])
-@pytest.mark.parametrize("code", ["quorum-lost", "unknown-voters"])
+@pytest.mark.parametrize(
+    ("code", "propose"),
+    [
+        ("quorum-lost", remove_bank),
+        ("quorum-lost", purge_bank),
+        repeated("unknown-voters", remove_bank),
+        ("unknown-voters", purge_bank),
+    ],
+)
 def test_a_failed_read_never_permits_deleting_a_voters_keys(propose, code):
     model = vote_in_bank()
     if code == "unknown-voters":

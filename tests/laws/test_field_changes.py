@@ -41,10 +41,12 @@ from tests.laws.cases import (
 )
 from tests.laws.cluster_model import plan_network
 from tests.laws.fields import list_fields, name_fields
+from tests.marks import repeated
 from tests.network import documents
 from tests.network.documents import build_network, with_values
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
+PASSED_ON = ("pods.", "placement.", "clusters.", "monitoring.", "registry.")
 
 
 def complete(recorded_state, steps):
@@ -172,10 +174,18 @@ def restore_records(text):
     return through_records(found_network(text)[0])
 
 
+def is_tried_on_besu(ledger, case):
+    """Whether Besu has a case for the same field, which code that all ledgers share passes on to the objects."""
+    if ledger != "fabric" or case.fate in (REFUSED, REFUSED_BY_CLUSTER) or "volume" in case.path:
+        return False
+    path = case.path.replace("roles.peer", "roles.validator")
+    return path.startswith(PASSED_ON) and any(other.path == path for other in CASES["besu"])
+
+
 @pytest.mark.parametrize(
     ("ledger", "case"),
     [
-        pytest.param(ledger, case, id=f"{ledger}-{case.path}")
+        (repeated if is_tried_on_besu(ledger, case) else pytest.param)(ledger, case, id=f"{ledger}-{case.path}")
         for ledger, cases in (CASES | OTHER_CASES).items()
         for case in cases
     ],

@@ -71,6 +71,7 @@ def list_edits():
         for case in ledger_cases:
             parts = case.path.split(".")
             is_alike = parts[0] in SURROUNDINGS and parts[-1] not in SIZES
+            is_alike |= ledger == "fabric" and case in cases.SHARED
             is_repeated = is_alike or case.fate in (cases.REFUSED, cases.REFUSED_BY_CLUSTER, cases.RUN_ONLY)
             documents = case.make_documents(cases.BASES[ledger])
             yield pytest.param(*documents, id=f"{ledger}-{case.path}", marks=[pytest.mark.repeated] * is_repeated)
@@ -79,7 +80,9 @@ def list_edits():
     for ledger, document in BASES.items():
         base = with_values(document, ("exposure.source_ranges", ["10.0.0.0/8"])) if ledger in NEED_RANGES else document
         for path, value in suggest_edits(ledger):
-            marks = [pytest.mark.repeated] * (ledger in cases.CASES)
+            # The founder, Besu and Corda have the same fields as these.
+            is_alike = path.startswith(("organizations.1.", "pods.")) or ledger == "corda-enterprise"
+            marks = [pytest.mark.repeated] * (is_alike or ledger in cases.CASES)
             yield pytest.param(base, with_values(base, (path, value)), id=f"{ledger}-{path}={value}", marks=marks)
 
 

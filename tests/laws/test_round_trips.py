@@ -26,6 +26,7 @@ from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.report import facts, saved_runs
 from bevel_tui.views.report.stored_problems import dump_problem, load_problem
 from bevel_tui.views.state import RunView
+from tests.sampling import count_examples
 
 EVENT_TYPES = get_args(get_args(AnyEvent)[0])
 SCALARS = {
@@ -74,7 +75,7 @@ def store_and_read(events, journal):
 
 
 @pytest.mark.parametrize("event_type", EVENT_TYPES)
-@settings(max_examples=12)
+@settings(max_examples=count_examples(6, 12))
 @given(data=st.data())
 def test_event_is_equal_after_the_journal(event_type, journal, data):
     event = data.draw(generate(event_type))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
+from collections import Counter
 
 import pytest
 import yaml
@@ -13,6 +14,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.strict_yaml_parser import read
 from bevel_tui.text.yaml_paths import format_path
 from tests.laws.fields import list_fields
+from tests.marks import repeated
 from tests.network.documents import BESU, FABRIC, with_values
 
 #: YAML text -> the types of a JSON schema that it has, and how a message names it
@@ -60,14 +62,25 @@ def read_messages(text, path):
     return [line.partition("): ")[2] for line in lines if line.startswith(f"{format_path(path)} (line ")]
 
 
-def test_every_field_refuses_each_wrong_type_truthfully():
-    faults = []
+def pair_fields_with_values(is_sampled):
+    """Yield each field with the wrong values to try. A sample has all for the first field of a kind, and then two in turn."""
+    turns = Counter()
     for field in list_fields():
+        types = frozenset(branch.get("type") for branch in field.branches)
+        values = [value for value, (value_types, _) in VALUES.items() if not value_types & types]
+        if is_sampled and turns[types] and values:
+            values = [values[(2 * turns[types] + offset) % len(values)] for offset in (0, 1)]
+        turns[types] += 1
+        yield field, types, values
+
+
+@pytest.mark.parametrize("is_sampled", [True, repeated(False)], ids=["sample", "all"])
+def test_every_field_refuses_each_wrong_type_truthfully(is_sampled):
+    faults = []
+    for field, types, values in pair_fields_with_values(is_sampled):
         text = write_preset(field.path, field.platform)
-        types = {branch.get("type") for branch in field.branches}
-        for value, (value_types, naming) in VALUES.items():
-            if value_types & types:
-                continue
+        for value in values:
+            _, naming = VALUES[value]
             messages = read_messages(text.replace(MARK, value), field.path)
             if len(messages) != 1 or not is_true(messages[0], types, naming, value):
                 faults.append((field.name, value, messages))

@@ -14,6 +14,7 @@ from bevel_tui.network.load import load_document, parse
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from tests.network.documents import BESU, FABRIC, Json, with_values
 from tests.network.strategies import TEXTS, documents
+from tests.sampling import count_examples
 
 VALUES = st.recursive(
     st.one_of(st.none(), st.booleans(), st.integers(), st.floats(), TEXTS),
@@ -55,6 +56,7 @@ def test_any_punctuation(text: str) -> None:
     attempt(text)
 
 
+@settings(max_examples=count_examples(40, 100))
 @given(st.text())
 def test_even_surrogates(text: str) -> None:
     attempt(text)
@@ -97,7 +99,7 @@ def spoiled(draw: st.DrawFn) -> Json:
     return document  # type: ignore[no-any-return]
 
 
-@settings(max_examples=200)
+@settings(max_examples=count_examples(60, 200))
 @given(spoiled())
 @example(with_values(BESU, ("platform.nowhere", 1)))
 @example(with_values(BESU, ("platform.account_password", {"env": "A", "file": "a"})))
@@ -105,6 +107,7 @@ def test_spoiled_documents(document: Json) -> None:
     attempt(yaml.dump(document, Dumper=yaml.CSafeDumper, allow_unicode=True))
 
 
+@settings(max_examples=count_examples(25, 100))
 @given(documents(), st.data())
 def test_cut_documents(document: Json, data: st.DataObject) -> None:
     text = yaml.dump(document, Dumper=yaml.CSafeDumper, allow_unicode=True)

@@ -7,7 +7,7 @@ from itertools import permutations, product
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
@@ -40,6 +40,7 @@ from tests.network.foreign_values import REJECTED_VALUES
 from tests.network.strategies import networks
 from tests.platforms.besu.partners import BANK, make_file, make_settings
 from tests.platforms.fabric.partners import make_entry
+from tests.sampling import count_examples
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
 MIRROR = ("pods", {"mirror": "registry.example.test"})
@@ -775,6 +776,7 @@ def test_errors_come_before_warnings() -> None:
     assert [p.severity for p in many] == ["error", "warning"]
 
 
+@settings(max_examples=count_examples(25, 100))
 @given(networks())
 def test_any_network_can_be_judged_and_paths_lead_into_it(network: Network) -> None:
     document = network.model_dump(by_alias=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import yaml
-from hypothesis import example, given
+from hypothesis import example, given, settings
 
 from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network
@@ -12,6 +12,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.text.strict_yaml_parser import read
 from tests.network.documents import BESU, FABRIC, build_network, with_values
 from tests.network.strategies import networks
+from tests.sampling import count_examples
 
 
 def reread(text: str) -> Network:
@@ -19,6 +20,7 @@ def reread(text: str) -> Network:
     return Network.model_validate(read(text).data, strict=True)
 
 
+@settings(max_examples=count_examples(25, 100))
 @given(networks())
 @example(build_network(FABRIC))  # a drawn network nearly always breaks a rule
 @example(build_network(BESU, ("clusters.0.kubeconfig", "a\x85b")))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import jsonschema
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 
 from bevel_tui.network import shipped
 from bevel_tui.network.schema import DIALECT, ID, at, render, schema
@@ -16,6 +16,7 @@ from bevel_tui.network.validation_messages import PATTERNS
 from bevel_tui.text.strict_yaml_parser import read
 from tests.network.documents import BESU, Json, with_values
 from tests.network.strategies import documents
+from tests.sampling import count_examples
 
 ROOT = Path(__file__).parents[2]
 VALIDATOR = jsonschema.Draft202012Validator(schema())
@@ -80,6 +81,7 @@ def test_it_refuses_what_the_reader_refuses(path: str, value: object) -> None:
     assert not valid(with_values(BESU, (path, value)))
 
 
+@settings(max_examples=count_examples(25, 100))
 @given(documents())
 def test_it_accepts_what_the_models_accept(document: Json) -> None:
     VALIDATOR.validate(document)

@@ -24,6 +24,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.steps import ReleaseStep
 from tests.laws.cluster_model import plan_network
+from tests.sampling import sample_every, sample_presets
 
 HERE = Path(__file__).parent / "growth"
 #: which element of a list it is; the cases name the list
@@ -114,7 +115,7 @@ def test_there_are_cases() -> None:
     assert len(list(HERE.glob("*.yaml"))) >= 15
 
 
-@pytest.mark.parametrize("preset", sorted(p.stem for p in PRESETS.glob("*.yaml")))
+@pytest.mark.parametrize("preset", sample_presets(sorted(p.stem for p in PRESETS.glob("*.yaml"))))
 def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     wanted = network(read_yaml(PRESETS / f"{preset}.yaml"))
     recorded_state = RecordedState.of(wanted)
@@ -127,7 +128,7 @@ def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     assert list_effects(recorded_state, wanted) == ()
 
 
-@pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sample_every(4, sorted(HERE.glob("*.yaml"))), ids=lambda path: path.stem)
 def test_changed_network_can_be_deployed_again_after_destroy(path: Path) -> None:
     case = read_yaml(path)
     document = found(case)

@@ -31,6 +31,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.steps import HandoffStep
 from tests.consortium.operators import add_member, describe_fabric
+from tests.sampling import sample_presets
 
 HERE = Path(__file__).parent
 PRESETS = sorted((Path(__file__).parents[2] / "presets").glob("*-two-clusters.yaml"))
@@ -83,7 +84,11 @@ def test_a_side_acts_in_its_own_cluster_only(network: Network) -> None:
         } == mine
 
 
-@pytest.mark.parametrize("preset", EVERYTHING, ids=lambda preset: f"{preset.parent.name}-{preset.stem}")
+@pytest.mark.parametrize(
+    "preset",
+    sample_presets(EVERYTHING, "fabric-three-orderer-organizations", "corda-three-clusters"),
+    ids=lambda preset: f"{preset.parent.name}-{preset.stem}",
+)
 def test_all_operators_can_finish_their_waits(preset: Path) -> None:
     """Played by hand, an operator per organization: a step is done when its side's needs are; what another side has
     to do, once that side has done it."""

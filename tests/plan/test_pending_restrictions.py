@@ -13,6 +13,7 @@ from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.steps import SecretStep
 from tests.laws import sample_networks
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeated
 from tests.operations.deploy.absence.outages import edit
 
 TOKEN = ("exposure", {"rpc": "token"})
@@ -56,7 +57,9 @@ def list_sentences(effects, code="restriction-pending"):
     ("ledger", "before", "after", "opening"),
     [
         ("besu", [], [TOKEN], "anyone who can reach its gateway can still use its JSON-RPC"),
-        ("quorum", [TOKEN], [("exposure", {"rpc": "none"})], "clients with the token can still use its JSON-RPC"),
+        repeated(
+            "quorum", [TOKEN], [("exposure", {"rpc": "none"})], "clients with the token can still use its JSON-RPC"
+        ),
         ("besu", [use_token("A")], [use_token("B")], "clients with the previous token can still use its JSON-RPC"),
         ("besu", [PARTNER], [], "its nodes still accept the external node auditor"),
         (
@@ -65,7 +68,7 @@ def list_sentences(effects, code="restriction-pending"):
             [ALLOWLIST],
             "its nodes still accept beta/member-beta-2",
         ),
-        ("corda", [], [admit("10.0.0.0/8")], "the gateway in south still admits all addresses"),
+        repeated("corda", [], [admit("10.0.0.0/8")], "the gateway in south still admits all addresses"),
         ("fabric", [admit("10.0.0.0/8")], [admit("10.1.0.0/16")], "the gateway in south still admits 10.0.0.0/8"),
         (
             "fabric",

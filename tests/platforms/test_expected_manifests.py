@@ -13,6 +13,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.steps import ReleaseStep
 from tests.platforms.networks import besu, fabric, indy, networks, substrate
+from tests.sampling import count_examples
 
 WORKLOADS = ("Job", "StatefulSet", "Deployment")
 LABEL = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
@@ -27,7 +28,7 @@ def pod_of(manifest: Mapping[str, Any]) -> Mapping[str, Any]:
     return spec
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=count_examples(20, 40), deadline=None)
 @given(networks())
 def test_parts_fit(network: Network) -> None:
     module = platform(network.platform.type).planner()
@@ -67,7 +68,7 @@ def test_parts_fit(network: Network) -> None:
                     assert backend["port"]["number"] in [p["port"] for p in target["spec"]["ports"]]
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=count_examples(20, 40), deadline=None)
 @given(networks())
 def test_routes_lead_to_the_endpoints(network: Network) -> None:
     """Exposed hosts and ports are those of the routes, and their backends those of the Services."""
@@ -109,7 +110,7 @@ ALL_BEHAVIOURS = [
 ]
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=count_examples(20, 40), deadline=None)
 @given(networks())
 def test_every_container_has_one_behaviour(network: Network) -> None:
     """Asked over the tables of all charts at once, as the simulator does, the right chart's entry answers first."""

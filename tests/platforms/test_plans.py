@@ -15,6 +15,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
 from tests.charts.summaries import summarize_workload
 from tests.platforms.networks import networks
+from tests.sampling import count_examples
 
 WORKLOADS = ("Job", "StatefulSet", "Deployment")
 
@@ -56,7 +57,7 @@ def acts_in(step: Step) -> str:
     return step.target_cluster if isinstance(step, HandoffStep) else step.cluster
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_graph(network: Network) -> None:
     assert [p for p in problems(network) if p.severity == "error"] == []
@@ -75,7 +76,7 @@ def test_graph(network: Network) -> None:
         assert barriers(network).isdisjoint(set().union(*needs.values()))
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_pods_find_what_they_mount(network: Network) -> None:
     """Every ConfigMap, Secret, ServiceAccount and StorageClass is there before, or comes with, the release."""
@@ -111,7 +112,7 @@ def test_pods_find_what_they_mount(network: Network) -> None:
             assert wanted <= found, (step.id, name, wanted - found)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_no_object_belongs_to_two_releases(network: Network) -> None:
     """Helm refuses an object of another release; StorageClasses are cluster-wide."""
@@ -123,7 +124,7 @@ def test_no_object_belongs_to_two_releases(network: Network) -> None:
                 assert owner == step.id, expected.ref
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_handoffs_carry_public_material_that_is_there(network: Network) -> None:
     module = platform(network.platform.type).planner()
@@ -157,7 +158,7 @@ def test_handoffs_carry_public_material_that_is_there(network: Network) -> None:
     assert sorted(files) == sorted(handed)  # type: ignore[type-var]
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_endpoints_are_told_apart(network: Network) -> None:
     endpoints = [
@@ -181,7 +182,7 @@ def test_endpoints_are_told_apart(network: Network) -> None:
         assert all(e.host.endswith(f".{domains[e.cluster]}") for e in endpoints)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=count_examples(25, 60), deadline=None)
 @given(networks())
 def test_references_stay_references(network: Network) -> None:
     """No secret of the preset is a plain string in values; the registry's login is in its SecretStep alone."""

@@ -52,6 +52,7 @@ async def split_clusters(deployed: DeployedNetwork) -> None:
         await site.client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": rules})
 
 
+@pytest.mark.sandbox
 @pytest.mark.parametrize(
     "ledger", [pytest.param(name, marks=mark_deployed_copy(f"{name}-two-clusters")) for name in SPLITS]
 )

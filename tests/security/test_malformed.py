@@ -131,7 +131,7 @@ async def use(path: Path) -> None:
         await credentials.load_credentials(merged, context.name)
 
 
-@pytest.mark.parametrize("count", [500, repeated(3_000)])
+@pytest.mark.parametrize("count", [250, repeated(3_000)])
 def test_kubeconfigs(tmp_path: Path, count: int) -> None:
     path = tmp_path / "kubeconfig"
     loop = asyncio.new_event_loop()

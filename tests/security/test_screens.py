@@ -13,6 +13,7 @@ from textual.app import App
 
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
+from tests.marks import repeated
 from tests.sample_events import build_failed_run, build_successful_run
 from tests.security.poisoned_events import FORBIDDEN, POISON, poison_event
 from tests.ui.dashboard.dashboard_driver import open_dashboard
@@ -72,7 +73,7 @@ def hostile() -> Snapshot:
     return replace(snapshot, clusters=tuple(clusters))
 
 
-@pytest.mark.parametrize("size", [(120, 40), (200, 60)])
+@pytest.mark.parametrize("size", [(120, 40), repeated((200, 60))])
 async def test_the_dashboard(size: tuple[int, int]) -> None:
     async with open_dashboard(FakeWatch(hostile()), size) as (pilot, _):
         harmless(pilot.app, poison=False)
@@ -86,7 +87,7 @@ async def test_the_dashboard(size: tuple[int, int]) -> None:
             harmless(pilot.app, poison=False)
 
 
-@pytest.mark.parametrize("size", [(80, 24), (120, 40)])
+@pytest.mark.parametrize("size", [(80, 24), repeated((120, 40))])
 async def test_the_wizards_clusters(size: tuple[int, int], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Names of contexts come from a kubeconfig that somebody sent, everything else from clusters."""
     gateway = replace(WEST.gateways[0], service=POISON, address=POISON) if WEST.gateways else None

@@ -256,7 +256,7 @@ async def test_a_retried_link_shows_until_it_passes():
         assert BLOCKED.summary not in shown.text
 
 
-@pytest.mark.parametrize(("events", "size"), [(retrying, (80, 24)), (blocked, (140, 40)), (blocked, (70, 24))])
+@pytest.mark.parametrize(("events", "size"), [(retrying, (80, 24)), (blocked, (140, 40)), repeated(blocked, (70, 24))])
 async def test_the_board_marks_a_broken_link(events, size):
     async with DeployScreenDriver(events(), size) as shown:
         assert shown.screen.query_one(BoardView).selected == ("carrier", "LINKS")

@@ -8,6 +8,7 @@ from bevel_tui import api
 from bevel_tui.masking.url_credentials import strip_credentials
 from bevel_tui.ui.wizard.drafts import StoredDraft
 from bevel_tui.ui.wizard.session import Setup
+from tests.marks import repeated
 from tests.ui import snapshot
 from tests.ui.wizard import get_current_step, open_wizard, press, ready_context
 
@@ -142,7 +143,8 @@ async def test_the_home_screen_names_the_values_to_enter_again(path, monkeypatch
 
 
 @pytest.mark.parametrize(
-    ("stored_step", "step"), [("gateway", "gateway"), ("domains", "names"), ("review", "names"), ("services", "names")]
+    ("stored_step", "step"),
+    [("gateway", "gateway"), repeated("domains", "names"), repeated("review", "names"), ("services", "names")],
 )
 async def test_a_draft_of_version_0_10_opens_as_a_closed_network(stored_step, step, monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("east"), ready_context("west")])

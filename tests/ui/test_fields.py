@@ -49,7 +49,7 @@ def value(pilot: Pilot[Any], name: str) -> str:
     return pilot.app.screen.query_one(f"#field-{name}", Input).value
 
 
-@pytest.mark.parametrize("press", [one_by_one, burst])
+@pytest.mark.parametrize("press", [repeated(one_by_one), burst])
 async def test_an_emptied_field_takes_what_is_typed(press: Press, monkeypatch, tmp_path: Path) -> None:
     app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     async with run_app(app, (120, 40)) as pilot:

@@ -28,6 +28,7 @@ from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import NetworkState
+from tests.marks import repeated
 from tests.sample_events import SampleRuns
 from tests.ui.dashboard.sample_snapshots import healthy
 from tests.ui.replayed_sessions import ReplayedSession
@@ -262,7 +263,7 @@ async def test_the_home_screen_says_when_its_own_run_waits(monkeypatch, tmp_path
         await run.ended()
 
 
-@pytest.mark.parametrize(("preset", "nodes"), [("besu-haproxy", 6), ("fabric-two-clusters", 8)])
+@pytest.mark.parametrize(("preset", "nodes"), [repeated("besu-haproxy", 6), ("fabric-two-clusters", 8)])
 async def test_the_review_warns_about_east_once_and_draws_every_counted_node(preset, nodes, monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path)
     setup.begin(api.load(preset))

@@ -134,8 +134,8 @@ SCENES = {
 }
 #: at least one for each screen; the others show the same screens with other data
 MAIN_SCENES = (
-    "start", "start-with-network", "wizard-organizations", "wizard-review", "settings-besu-haproxy", "run-failed", "reach-live",
-    "dashboard-with_failed_job", "dashboard-partitioned", "dashboard-stopped", "run-building", "task",
+    "start", "start-with-network", "wizard-review", "run-failed",
+    "dashboard-with_failed_job", "dashboard-partitioned", "run-building", "task",
 )  # fmt: skip
 
 

@@ -17,6 +17,7 @@ from bevel_tui.operations.deploy.handoff.create_keys import OrganizationKey
 from bevel_tui.ui.wizard import plain_wizard as plain
 from bevel_tui.ui.wizard.menu_prompts import MenuPrompts
 from bevel_tui.ui.wizard.session import Setup
+from tests.marks import repeated
 from tests.ui.wizard import CLUSTERS, open_wizard
 
 
@@ -294,7 +295,7 @@ def test_the_end_of_input_leaves(monkeypatch, capsys) -> None:
         typed(monkeypatch, capsys, "").text("Name", "a", lambda _: True)
 
 
-@pytest.mark.parametrize("ledger", ["fabric", "besu"])
+@pytest.mark.parametrize("ledger", ["fabric", repeated("besu")])
 def test_three_clusters_get_the_nodes_of_the_shipped_preset(setup: Setup, ledger: str) -> None:
     person = Person(
         ("want to do?", "sandbox"),

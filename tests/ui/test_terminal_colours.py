@@ -78,20 +78,15 @@ def test_sigterm_during_the_imports_restores_the_terminal(tmp_path):
         assert terminal.is_echoing()
 
 
-def test_the_app_handles_sigterm_after_the_query(tmp_path):
-    with open_home_screen(tmp_path) as terminal:
-        terminal.wait("New network")
-        terminal.terminate()
-        assert terminal.ended() == 130
-        assert terminal.is_echoing()
-
-
-def test_the_first_frame_does_not_wait_for_a_late_response(tmp_path):
+def test_a_late_response_neither_delays_the_first_frame_nor_breaks_sigterm(tmp_path):
     with open_home_screen(tmp_path) as terminal:
         terminal.wait("New network")
         assert list_painted_themes(terminal) == ["dark"]
         terminal.text(WHITE)
         terminal.wait_for_control(BACKGROUNDS["light"])
+        terminal.terminate()
+        assert terminal.ended() == 130
+        assert terminal.is_echoing()
 
 
 def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path):
@@ -107,7 +102,7 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
 
 @pytest.mark.parametrize(
     ("colorfgbg", "setting", "yellow"),
-    [("0;15", None, "38;5;130"), repeated("15;0", "light", "33"), ("", "light", "38;5;130")],
+    [("0;15", None, "38;5;130"), repeated("15;0", "light", "33"), repeated("", "light", "38;5;130")],
 )
 def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, yellow):
     set_theme(tmp_path, setting)

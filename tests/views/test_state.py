@@ -21,6 +21,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
+from tests.sampling import count_examples
 
 
 def test_cluster_organization_release_resources(sample_runs):
@@ -184,7 +185,7 @@ def test_the_property_covers_every_kind_of_event():
     assert isinstance(ev.EVENTS, TypeAdapter)
 
 
-@settings(max_examples=150, deadline=None, suppress_health_check=list(HealthCheck))
+@settings(max_examples=count_examples(50, 150), deadline=None, suppress_health_check=list(HealthCheck))
 @given(st.lists(EVENTS, max_size=15))
 def test_no_sequence_of_events_breaks_a_view(events):
     out, view = io.StringIO(), RunView()

@@ -30,8 +30,9 @@ def test_many_findings_stay_below_6000_tokens():
 
 def test_many_consequences_do_not_displace_another_root():
     root = build_finding("first")
-    consequences = (build_finding(f"pod-{number}", caused_by=root.id) for number in range(2000))
-    assert "east/Pod/second" in write(root, *consequences, build_finding("second"))
+    consequences = (build_finding(f"pod-{number}", caused_by=root.id) for number in range(500))
+    prompt = write(root, *consequences, build_finding("second"))
+    assert "east/Pod/second" in prompt and "pod-499" not in prompt
 
 
 def test_text_from_a_cluster_cannot_leave_the_data():

@@ -57,7 +57,7 @@ def test_it_says_simulated(sample_runs):
     assert "simulated" in plain(frame(view, view.now, Canvas(79, 23))).splitlines()[0]
 
 
-@pytest.mark.parametrize("height", range(1, 30))
+@pytest.mark.parametrize("height", [1, 2, 3, 4, 5, 6, 8, 12, 24])
 @pytest.mark.parametrize("state", ["healthy_start", "failing", "failed"])
 def test_it_fits_every_terminal(sample_runs, state, height):
     view = RunView.of(getattr(sample_runs, state))

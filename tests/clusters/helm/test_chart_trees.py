@@ -8,11 +8,12 @@ from pathlib import Path
 
 import pytest
 import yaml
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.charts.chart_files import digest, pack, read_archive, read_folder, read_metadata
 from bevel_tui.clusters.helm.subcharts import Dependency, dependencies, gather, normalise
+from tests.sampling import count_examples
 
 V1 = b"apiVersion: v1\nname: node\nversion: 1.1.0\nappVersion: 1.10\n"
 REQUIREMENTS = b"""dependencies:
@@ -43,6 +44,7 @@ def find(dependency: Dependency) -> dict[str, bytes]:
 paths = st.lists(st.text("abz09-_", min_size=1, max_size=4), min_size=1, max_size=3).map("/".join)
 
 
+@settings(max_examples=count_examples(30, 100))
 @given(st.dictionaries(paths.map(lambda p: f"files/{p}"), st.binary(max_size=50), max_size=5))
 def test_packing_is_deterministic_and_reading_gives_it_back(extra: dict[str, bytes]) -> None:
     tree = {"Chart.yaml": V1, **extra}

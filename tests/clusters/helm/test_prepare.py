@@ -24,6 +24,7 @@ from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep
+from tests.sampling import count_examples
 
 TREE = {"Chart.yaml": b"apiVersion: v1\nname: node\nversion: 1.1.0\n", "templates/a.yaml": b"# a\n"}
 NODE = SourceChart("node", "1.1.0", TREE, "path:/x", digest(TREE))
@@ -100,7 +101,7 @@ trees = st.recursive(
 
 
 @given(trees)
-@hypothesis_settings(max_examples=300)
+@hypothesis_settings(max_examples=count_examples(80, 300))
 def test_templates_are_yaml_of_the_same_content(content: Any) -> None:
     """Undoing the one escape gives YAML that reads as the manifest, for any content."""
     manifest = {"apiVersion": "v1", "kind": "X", "metadata": {"name": "x"}, "spec": content}

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.kube.credentials import load_credentials
 from bevel_tui.records.errors import BevelError, Code
+from tests.sampling import count_examples
 
 
 def config(*names: str, server: str = "https://127.0.0.1:1", **user: object) -> str:
@@ -148,7 +149,7 @@ def test_no_kubeconfig_at_all_is_an_empty_list() -> None:
     assert contexts.read().contexts == ()
 
 
-@settings(suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=200)
+@settings(suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=count_examples(70, 200))
 @given(
     st.recursive(
         st.none() | st.booleans() | st.integers() | st.text(max_size=8),

@@ -14,6 +14,7 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer as LoopbackServer
 
 from tests import preloaded
+from tests.marks import repeated
 from tests.offline.attempts import guard_environment
 from tests.tools import binaries
 
@@ -110,7 +111,18 @@ async def run_status(case, folder):
     return done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+#: These differ from another case in a detail. The first two also need a new interpreter.
+VARIANTS = (
+    "plugin that wants a terminal for its text",
+    "code on /dev/tty",
+    "plugin with null fields",
+    "token before plugin",
+)
+
+
+@pytest.mark.parametrize(
+    "case", [repeated(case) if name in VARIANTS else case for name, case in CASES.items()], ids=CASES
+)
 async def test_server_sees_the_same_user_as_with_kubectl(case, tmp_path):
     try:
         kubectl = binaries.kubectl()

@@ -35,6 +35,7 @@ from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.system import locations
 from bevel_tui.text.shell import quoted
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
+from tests.marks import repeated
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="the stand-ins are scripts")
 
@@ -146,7 +147,7 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
         await close_connections(clusters.values())
 
 
-@pytest.mark.parametrize("engine", ["docker", "podman"])
+@pytest.mark.parametrize("engine", [repeated("docker"), "podman"])
 async def test_nodes_regain_their_addresses_after_a_restart(
     machine: Machine, monkeypatch: pytest.MonkeyPatch, engine: str
 ) -> None:

@@ -19,6 +19,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan import policy_chart
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Pod
+from tests.sampling import sample_presets
 
 PRODUCTION = """
 apiVersion: bevel-tui/v1
@@ -35,7 +36,7 @@ organizations:
 """
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", sample_presets(shipped.names()))
 def test_every_shipped_preset_is_valid_in_local_clusters(name: str) -> None:
     network = use_local_clusters(api.load(name))
     assert is_local(load.parse(dump(network)))

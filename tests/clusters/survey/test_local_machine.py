@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import json
 import os
-import subprocess
 import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -21,6 +20,7 @@ from cryptography.x509.oid import NameOID
 from bevel_tui.cli.output import doctor as view
 from bevel_tui.clusters.survey import doctor as machine
 from bevel_tui.records.survey import Answer
+from tests import preloaded
 
 KUBECONFIG = """\
 apiVersion: v1
@@ -144,14 +144,14 @@ def test_terminals() -> None:
 
 
 def test_the_command(kubeconfig: Path) -> None:
-    call = [sys.executable, "-m", "bevel_tui", "doctor", "--offline", "--kubeconfig", str(kubeconfig)]
-    found = subprocess.run([*call, "-o", "json"], capture_output=True, text=True, check=False)
+    call = ["doctor", "--offline", "--kubeconfig", str(kubeconfig)]
+    found = preloaded.run([*call, "-o", "json"], os.environ, 120)
     assert found.returncode == 1
     answers = [Answer.model_validate(one) for one in json.loads(found.stdout)]
     assert {a.topic for a in answers} == {
         *("program", "helm", "kubeconfig", "terminal", "folders", "dns", "charts", "settings"),
     }
-    text = subprocess.run(call, capture_output=True, text=True, check=False).stdout
+    text = preloaded.run(call, os.environ, 120).stdout
     assert "Fix      Get it from the vendor." in text
     assert "1 problem to fix" in text.splitlines()[0]
     assert view.to_json(answers) == found.stdout.strip()

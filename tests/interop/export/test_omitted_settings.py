@@ -17,6 +17,7 @@ from bevel_tui.records.chain_ids import RANDOM_CHAIN_IDS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.steps import ReleaseStep
+from tests.sampling import sample_presets
 
 NEW, EARLIER = 0, 1
 
@@ -52,7 +53,7 @@ def test_the_lines_for_an_earlier_export_change_no_release(name):
     assert kept == list_releases(assume_running(load.load(name)))
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", sample_presets(shipped.names()))
 def test_the_printed_lines_are_accepted_for_every_shipped_preset(name):
     assert list_omitted_fields(add_printed_lines(name, NEW)) == []
     assert (

@@ -13,6 +13,7 @@ from bevel_tui.interop.network_yaml.read import format_header, read_network_yaml
 from bevel_tui.interop.network_yaml.write import write_network_yaml
 from bevel_tui.network import load, shipped
 from bevel_tui.records.errors import BevelError
+from tests.sampling import count_examples
 
 ODD: tuple[Any, ...] = (None, "", "x", 5, -1, 4.5, True, [], {}, [None], ["x"], {"name": "y"}, "<a b>", "\x07", 10**30)
 SECRET = "s.VerySecretToken0123456789"
@@ -53,7 +54,7 @@ def test_malformed_file_imports_or_fails_without_leaking_secrets(name: str) -> N
     document = yaml.safe_load(write_network_yaml(load.load(name)).text)
     for organization in document["network"]["organizations"]:
         organization["vault"] = {"url": "http://v.example.com:8200", "root_token": SECRET}
-    for seed in range(60):
+    for seed in range(count_examples(20, 60)):
         text = yaml.dump(spoiled(document, random.Random(seed)), Dumper=yaml.CSafeDumper, sort_keys=False)
         try:
             found = read_network_yaml(text)

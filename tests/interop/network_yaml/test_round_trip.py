@@ -24,6 +24,7 @@ from bevel_tui.platforms.fabric.settings import FabricRoles
 from bevel_tui.platforms.indy.settings import IndyRoles
 from bevel_tui.platforms.substrate.settings import SubstrateRoles
 from bevel_tui.text.yaml_paths import YamlPath
+from tests.sampling import count_examples, sample_presets
 
 from .strategies import documents
 
@@ -93,7 +94,7 @@ def check(network: Network) -> None:
 
 
 @settings(
-    max_examples=60,
+    max_examples=count_examples(30, 60),
     deadline=None,
     phases=[Phase.explicit, Phase.reuse, Phase.generate],  # documents are small; shrinking them takes minutes
     suppress_health_check=[HealthCheck.filter_too_much, HealthCheck.too_slow],
@@ -107,7 +108,7 @@ def test_what_is_written_is_read_again(document: dict[str, Any]) -> None:
     check(network)
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", sample_presets(shipped.names(), "indy-one-cluster", "besu-three-clusters"))
 def test_shipped_presets(name: str) -> None:
     network = load.load(name)  # network.yaml has no batch settings, and the default channel needs no entry without them
     check(

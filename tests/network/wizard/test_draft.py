@@ -21,6 +21,8 @@ from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.steps import Step
 from bevel_tui.records.survey import FoundGateway, SurveyRow
+from tests.marks import repeated
+from tests.sampling import sample_presets
 
 
 def drafted(platform: str = "besu", clusters: int = 2, gateway: str | None = None) -> Draft:
@@ -47,8 +49,11 @@ CELLS = [
 ]
 
 
-@pytest.mark.parametrize(("platform", "clusters", "gateway"), CELLS)
-@pytest.mark.parametrize("organizations", [None, 1, 5])
+# The gateway does not depend on the number of organizations, so the cells take these numbers in turn.
+@pytest.mark.parametrize(
+    ("platform", "clusters", "gateway", "organizations"),
+    [(*cell, count) for cell, count in zip(CELLS, itertools.cycle([1, None, 5, None]), strict=False)],
+)
 def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: str, organizations: int | None) -> None:
     draft = drafted(platform, clusters, gateway)
     if organizations is not None:
@@ -64,7 +69,7 @@ def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: st
 
 
 @pytest.mark.parametrize("platform", PLATFORMS)
-@pytest.mark.parametrize("clusters", [1, 2, 3, 7])
+@pytest.mark.parametrize("clusters", [1, 3, repeated(7)])
 def test_without_a_word_there_is_a_plan(platform: str, clusters: int) -> None:
     draft = drafted(platform, clusters)
     network = draft.evaluate().network
@@ -73,7 +78,7 @@ def test_without_a_word_there_is_a_plan(platform: str, clusters: int) -> None:
     assert api.plan(network).steps
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", sample_presets(shipped.names()))
 def test_a_preset_that_is_opened_gives_the_same_plan(name: str) -> None:
     network = api.load(name)
     draft = Draft.of(network)

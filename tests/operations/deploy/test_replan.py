@@ -17,11 +17,12 @@ from bevel_tui.plan.decide.command import Command, make_caching_planner
 from bevel_tui.plan.decide.decide import decide
 from tests.laws.cluster_model import ClusterModel
 from tests.laws.sample_networks import ORGANIZATIONS, make_network
+from tests.sampling import sample_presets
 
 PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
 
 
-@pytest.mark.parametrize("preset", PRESETS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("preset", sample_presets(PRESETS), ids=lambda path: path.stem)
 def test_new_network_gets_the_plan_of_its_first_record(preset: Path) -> None:
     """`decide` builds it again only for a platform that keeps facts of its own, such as Besu's founding validators."""
     network = load(str(preset))
@@ -51,7 +52,7 @@ def test_unchanged_network_needs_one_plan_whatever_its_past(ledger: str) -> None
     assert count_plans(model, second, "deploy") == count_plans(model, second, "check") == 1
 
 
-@pytest.mark.parametrize("preset", PRESETS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("preset", sample_presets(PRESETS), ids=lambda path: path.stem)
 def test_preset_tells_the_clusters_that_its_plan_uses(preset: Path) -> None:
     """A command connects before it has a plan."""
     whole = load(str(preset))

@@ -48,6 +48,7 @@ async def deploy(network, options):
     assert events[-1].exit_code == 0, events[-1]
 
 
+@pytest.mark.sandbox
 async def test_an_open_network_fails_without_hiding_a_fault_until_it_is_chosen(tmp_path):
     async with (
         serve([ClusterSpec("east")], speed=50, state_dir=tmp_path, domains=["east.example.test"]) as sandbox,

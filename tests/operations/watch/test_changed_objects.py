@@ -15,6 +15,7 @@ from bevel_tui.plan.observed.drift_summary import compare_namespace
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from tests.marks import repeated
 from tests.operations.deploy.cluster_rules import apply_rule
 
 MANIFEST = """
@@ -147,7 +148,7 @@ EDITS = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize("helm", [3, 4])
+@pytest.mark.parametrize("helm", [repeated(3), 4])
 @pytest.mark.parametrize(("edit", "field", "old", "new"), EDITS, ids=[each[1] for each in EDITS])
 async def test_a_change_has_both_values_unless_they_are_secret(release, helm, edit, field, old, new):
     await release.install(helm)

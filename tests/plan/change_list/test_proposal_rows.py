@@ -24,6 +24,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import Pods
+from tests.marks import repeat_except
 
 #: only the presence of a Helm revision matters here
 REVISIONS = (object(),)
@@ -55,7 +56,7 @@ def add_label(network):
     return network.model_copy(update={"pods": pods, "probe": network.probe.model_copy(update={"timeout": 9})})
 
 
-@pytest.mark.parametrize("ledger", PLATFORMS)
+@pytest.mark.parametrize("ledger", repeat_except(PLATFORMS, "besu", "fabric", "indy"))
 def test_every_ledger_lists_organizations_and_then_edits(ledger):
     network = resolve_defaults(api.load(f"{ledger}-two-clusters"))
     subjects = [row.subject for row in list_change_rows(propose_change(None, network))]

@@ -8,6 +8,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import Code
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeated
 
 NODES = {
     "fabric": {"orderers": 3, "peers": 2},
@@ -45,7 +46,7 @@ def propose_edit(ledger, *, is_stopped=True, allowed=(), **edits):
         ("fabric", {"peers": 1}, "mint/peer1"),
         ("fabric", {"orderers": 2}, "mint/orderer3"),
         ("besu", {"members": 1}, "mint/member-mint-2"),
-        ("quorum", {"members": 1}, "mint/member-mint-1"),
+        repeated("quorum", {"members": 1}, "mint/member-mint-1"),
         ("quorum", {"validators": 6}, "mint/validator-6"),
     ],
 )

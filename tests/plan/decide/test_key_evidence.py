@@ -19,6 +19,7 @@ from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.objects import KubeObject
 from tests.laws.cluster_model import ClusterModel
+from tests.sampling import repeat_unless
 from tests.sequences import networks
 
 USER = {"users": [{"name": "clerk"}]}
@@ -50,7 +51,9 @@ def begin_deployment(platform, network):
     return model
 
 
-@pytest.mark.parametrize(("platform", "nodes"), EDITS)
+@pytest.mark.parametrize(
+    ("platform", "nodes"), repeat_unless(EDITS, lambda edit: edit[0] in {"besu", "fabric", "indy", "corda"})
+)
 def test_planned_key_blocks_neither_preset_nor_the_backup(platform, nodes):
     edited = make_network(platform, **nodes)
     model = begin_deployment(platform, edited)

@@ -21,7 +21,9 @@ from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import RESTORED, STOPPED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
+from tests.marks import repeated
 from tests.plan.decide.move_model import CLAIM, LAYOUTS, MoveModel, deploy_layout, find_refusal
+from tests.sampling import sample_every
 
 DENIED = Forbidden(Code.ACCESS_DENIED, "Denied.")
 #: The consent to delete an organization's data is its name, and bank is the organization that moves in these tests.
@@ -44,7 +46,7 @@ def deploy_and_stop(layout):
     return model
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize("layout", sample_every(2, LAYOUTS))
 def test_the_documented_restore_drill_needs_no_consent(layout):
     model = deploy_layout(layout)
     model.run_restore_drill(model.back_up())
@@ -58,7 +60,7 @@ def test_the_documented_move_needs_no_consent(layout):
     assert model.clean_up("old").successor.uid == "new"
 
 
-@pytest.mark.parametrize("layout", ["whole-besu", "all-validators", "all-orderers", "peer"])
+@pytest.mark.parametrize("layout", ["whole-besu", repeated("all-validators"), "all-orderers", repeated("peer")])
 @pytest.mark.parametrize("mistake", ["backup-before-stop", "restarted-after-backup", "backup-by-0.7.0"])
 def test_an_older_copy_of_unique_data_needs_consent_to_start_and_to_clean_up(layout, mistake):
     model = deploy_layout(layout) if mistake == "backup-before-stop" else deploy_and_stop(layout)

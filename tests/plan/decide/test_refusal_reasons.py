@@ -7,6 +7,7 @@ import pytest
 from bevel_tui.network.model import Network
 from bevel_tui.records.effects import ConsentNeededError
 from tests.laws.sample_networks import NODES, deploy_in_turn, make_network
+from tests.marks import repeat_except
 
 
 def propose_organizations(ledger, edit):
@@ -15,7 +16,7 @@ def propose_organizations(ledger, edit):
     return deploy_in_turn((ledger,)).propose(wanted)
 
 
-@pytest.mark.parametrize("ledger", NODES)
+@pytest.mark.parametrize("ledger", repeat_except(NODES, "besu", "fabric", "corda"))
 def test_renaming_the_founder_has_one_reason_and_one_consent(ledger):
     proposal = propose_organizations(ledger, lambda old: (old[0].model_copy(update={"name": "acme"}), *old[1:]))
     undo, new_ledger = proposal.error.remedy.splitlines()

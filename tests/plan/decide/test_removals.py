@@ -13,6 +13,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.records.errors import Code
 from tests.laws import sample_networks
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeat_except
 from tests.platforms.besu.partners import make_settings
 from tests.sequences import networks
 
@@ -35,7 +36,7 @@ def set_heights(model, network, **heights):
     model.heights = {step.id: heights.get(step.organization) for step in steps}
 
 
-@pytest.mark.parametrize("ledger", sample_networks.NODES)
+@pytest.mark.parametrize("ledger", repeat_except(sample_networks.NODES, "besu", "fabric", "indy", "substrate"))
 def test_a_silent_cluster_holds_no_copy(ledger):
     model, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
     model.height = None

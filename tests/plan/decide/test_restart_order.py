@@ -16,6 +16,7 @@ from bevel_tui.plan.decide.effects.step_effects import list_changed_nodes, list_
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from tests.laws.cluster_model import ClusterModel
 from tests.laws.sample_networks import NEED_RANGES
+from tests.marks import repeated
 
 IN_TURN = "restart one at a time"
 TOGETHER = "may restart at the same time"
@@ -69,8 +70,10 @@ ETHEREUM = ({"validators": 4, "members": 0}, {"members": 1}, {"members": 1})
     ("ledger", "organizations", "expected"),
     [
         ("besu", ETHEREUM, {"validator": IN_TURN, "member": IN_TURN}),
-        ("quorum", ETHEREUM, {"validator": IN_TURN, "member": IN_TURN}),
-        ("substrate", ({"validators": 4, "members": 1}, {"members": 1}), {"validator": IN_TURN, "member": IN_TURN}),
+        repeated("quorum", ETHEREUM, {"validator": IN_TURN, "member": IN_TURN}),
+        repeated(
+            "substrate", ({"validators": 4, "members": 1}, {"members": 1}), {"validator": IN_TURN, "member": IN_TURN}
+        ),
         ("indy", ({"trustee": True, "stewards": 4},), {"steward": IN_TURN}),
         (
             "fabric",
@@ -78,7 +81,7 @@ ETHEREUM = ({"validators": 4, "members": 0}, {"members": 1}, {"members": 1})
             {"orderer": IN_TURN, "peer": BY_ORGANIZATION, "ca": TOGETHER},
         ),
         ("fabric", ({"orderers": 1, "peers": 0}, {"peers": 1}, {"peers": 1}), {"peer": IN_TURN}),
-        ("corda", CORDA, {"node": TOGETHER}),
+        repeated("corda", CORDA, {"node": TOGETHER}),
         ("corda-enterprise", CORDA, {"node": TOGETHER}),
     ],
 )

@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.labels import RESTORED
+from tests.marks import repeated
 from tests.plan.decide.move_model import CLAIM, deploy_layout
 
 PEER = "east/bank-net/peer0"
@@ -257,8 +258,19 @@ def list_refused(model):
     return [refusal.effect.code for refusal in model.propose(model.network).refusals]
 
 
-@pytest.mark.parametrize("is_restored", [True, False], ids=["restored", "empty"])
-@pytest.mark.parametrize("records", ["current", "older", "older-then-deployed", "lost-then-deployed"])
+@pytest.mark.parametrize(
+    ("records", "is_restored"),
+    [
+        ("current", False),
+        repeated("current", True),
+        ("older", True),
+        repeated("older", False),
+        ("older-then-deployed", False),
+        repeated("older-then-deployed", True),
+        ("lost-then-deployed", True),
+        repeated("lost-then-deployed", False),
+    ],
+)
 def test_a_validator_that_was_alone_between_two_equal_sets_needs_the_chain_first(records, is_restored):
     model = shrink_and_grow()
     if records.startswith("older"):

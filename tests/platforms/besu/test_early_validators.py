@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import re
 import shutil
 import subprocess
 from collections import Counter
@@ -23,6 +24,7 @@ pytestmark = pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")
 
 OWN, NEW = describe_node("own", "a1"), describe_node("new", "b2")
 HEIGHT = 1000
+PASSES_BEFORE_RECONNECT = 4
 
 
 @dataclass
@@ -66,7 +68,12 @@ async def run_script(name: str, folder: Path, environment: dict[str, str]) -> No
     (folder / "kubectl").write_text(KUBECTL)
     (folder / "kubectl").chmod(0o755)
     (folder / "sleep").symlink_to(shutil.which("true"))
-    script = Path(membership_chart.__file__).with_name(name)
+    # each pass starts dozens of programs, so the script waits for fewer of them
+    text = Path(membership_chart.__file__).with_name(name).read_text()
+    script = folder / name
+    script.write_text(
+        re.sub(r"(?m)^PASSES_BEFORE_RECONNECT=\d+$", f"PASSES_BEFORE_RECONNECT={PASSES_BEFORE_RECONNECT}", text)
+    )
     environment = {"PATH": f"{folder}:{os.environ['PATH']}", **environment}
     process = await asyncio.create_subprocess_exec(
         "bash", script, cwd=folder, env=environment, stdout=subprocess.DEVNULL
@@ -110,7 +117,7 @@ async def test_early_announcement_does_not_wait_for_the_ledger(tmp_path: Path) -
 
 
 async def test_a_new_handshake_shows_that_the_candidate_has_caught_up(tmp_path: Path) -> None:
-    node = FakeBesu([0, HEIGHT - 2], most_passes=19)
+    node = FakeBesu([0, HEIGHT - 2], most_passes=PASSES_BEFORE_RECONNECT + 2)
     await admit(node, tmp_path)
     assert set(node.heads_at_votes) == {HEIGHT - 2}
     assert node.calls["admin_removePeer"] == 1

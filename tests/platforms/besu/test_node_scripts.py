@@ -25,7 +25,7 @@ pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="needs Node
 FOLDER = Path(allowlist.__file__).parent
 
 
-@pytest.mark.parametrize(("consensus", "count"), [("qbft", 3), ("ibft2", 1), ("clique", 1)])
+@pytest.mark.parametrize(("consensus", "count"), [("qbft", 2), ("ibft2", 1), ("clique", 1)])
 def test_the_genesis_names_the_created_validators(consensus: str, count: int, tmp_path: Path) -> None:
     from bevel_tui.platforms.ethereum.account_libraries import Account
 

@@ -20,6 +20,7 @@ import pytest
 
 from bevel_tui.platforms.common.log_pattern import read_log_patterns
 from bevel_tui.platforms.fabric.charts.channel_update_scripts import make_script
+from tests.marks import repeated
 from tests.platforms.fabric.partners import make_certificate, make_definition
 
 RECORDED = Path(__file__).parent / "channel_update"
@@ -260,10 +261,10 @@ def test_an_admission_planned_by_an_older_version_needs_no_definition(job: Job, 
         orderers_too,
         a_policy,
         a_member_changed,
-        a_member_gone,
+        repeated(a_member_gone),
         another_member,
-        a_policy_dropped,
-        another_mod_policy,
+        repeated(a_policy_dropped),
+        repeated(another_mod_policy),
         a_channel_policy,
         another_root_certificate,
     ],
@@ -335,10 +336,10 @@ def other_addresses(update: dict[str, Any]) -> None:
     "change",
     [
         another_consenter,
-        a_consenter_less,
+        repeated(a_consenter_less),
         a_certificate_changed,
         other_options,
-        the_batch_size,
+        repeated(the_batch_size),
         members_too,
         other_addresses,
     ],
@@ -359,7 +360,7 @@ def test_an_update_that_orders_otherwise_is_not_signed(
     [
         ({}, True),
         ({"BatchTimeout": {"value": {"timeout": "9s"}}}, False),
-        ({"BatchSize": {"value": {"max_message_count": 1}}}, False),
+        repeated({"BatchSize": {"value": {"max_message_count": 1}}}, False),
         ({"ConsensusType": {"mod_policy": "Readers"}}, False),
     ],
 )
@@ -393,7 +394,10 @@ def test_an_organization_leaves_with_its_last_consenter(job: Job, count: int) ->
     assert len(wanted["values"]["ConsensusType"]["value"]["metadata"]["consenters"]) == 3 + count - 1
 
 
-@pytest.mark.parametrize("change", [another_consenter, a_consenter_less, other_options, the_batch_size, members_too])
+@pytest.mark.parametrize(
+    "change",
+    [repeated(another_consenter), a_consenter_less, repeated(other_options), the_batch_size, repeated(members_too)],
+)
 def test_a_departure_that_changes_more_is_not_signed(
     job: Job, departure: Job, change: Callable[[dict[str, Any]], object]
 ) -> None:

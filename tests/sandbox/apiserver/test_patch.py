@@ -6,12 +6,13 @@ import copy
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.patch import json_patch, merge_patch, strategic_merge_patch
+from tests.sampling import count_examples
 
 _KEYS = st.sampled_from(["a", "b", "c", "~/", ""])
 _LEAVES = st.none() | st.booleans() | st.integers(-2, 2) | st.sampled_from(["", "x"])
@@ -38,6 +39,7 @@ def _merge_diff(old: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
     return patch
 
 
+@settings(max_examples=count_examples(30, 100))
 @given(OBJECTS, OBJECTS)
 def test_a_merge_patch_is_idempotent_and_leaves_its_arguments_alone(target: Any, patch: Any) -> None:
     before = copy.deepcopy((target, patch))
@@ -46,6 +48,7 @@ def test_a_merge_patch_is_idempotent_and_leaves_its_arguments_alone(target: Any,
     assert (target, patch) == before
 
 
+@settings(max_examples=count_examples(30, 100))
 @given(OBJECTS, OBJECTS)
 def test_merge_patch_turns_one_document_into_the_other(old: Any, new: Any) -> None:
     old, new = _without_nulls(old), _without_nulls(new)

@@ -10,6 +10,7 @@ import asyncio
 import copy
 from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -28,6 +29,12 @@ from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, N
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
 JOB = "besu-node-validator-2-pre-install-hook"
 POD = "besu-node-member-supplychain-1-0"
+
+
+@cache
+def _read_network() -> Network:
+    """The recording's network, which is open. The dashboard asks for it whenever it draws."""
+    return assume_running(read("besu-two-clusters"))
 
 
 def healthy() -> Snapshot:
@@ -288,7 +295,7 @@ class FakeWatch:
             yield await self.queue.get()
 
     def networks(self) -> tuple[Network, ...]:
-        return (assume_running(read("besu-two-clusters")),)  # the snapshot is of an open network
+        return (_read_network(),)
 
     def find_stored_network(self, network: Network) -> Network:
         return network

@@ -2,7 +2,6 @@
 
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -27,7 +26,10 @@ from tests.diagnosis.ledger_snapshots import (
     per_cluster,
     take_snapshot,
 )
+from tests.diagnosis.stored_snapshots import SNAPSHOTS
+from tests.marks import repeated
 from tests.sample_events import T0
+from tests.sampling import repeat_unless
 from tests.ui.dashboard.dashboard_driver import (
     click_cell,
     click_text,
@@ -45,10 +47,17 @@ from tests.ui.dashboard.sample_snapshots import (
 )
 from tests.ui.snapshot import is_too_wide, read_screen, run_app, settle, wait_for_text
 
-STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))
-SAMPLED = [
-    pytest.param(path, id=path.stem, marks=[pytest.mark.repeated] * bool(number % 8))
-    for number, path in enumerate(STORED)
+#: causes at an organization, at another operator and at a node, and then further places
+STORED = [
+    "fabric-deleted-secret",
+    "fabric-their-servers-hung",
+    "besu-unwritable-volume",
+    repeated("besu-absent-validators"),
+    repeated("besu-hung-cluster-dns"),
+    repeated("besu-proxy-protocol"),
+    repeated("fabric-blocked-port"),
+    repeated("fabric-large-packets"),
+    repeated("fabric-lost-database"),
 ]
 
 
@@ -58,8 +67,9 @@ def read_cells(lines, drawn):
     return {address: lines[line][span.start : span.stop].strip(" []") for address, (line, span) in places}
 
 
-@pytest.mark.parametrize("path", SAMPLED)
-async def test_the_screen_has_the_cells_that_status_prints_and_describes_each(path):
+@pytest.mark.parametrize("name", STORED)
+async def test_the_screen_has_the_cells_that_status_prints_and_describes_each(name):
+    path = SNAPSHOTS[name]
     snapshot = load(path)
     situation = next(iter(evaluate_situations(snapshot, api.diagnose(snapshot)).values()))
     board = build_board(snapshot, situation)
@@ -117,7 +127,22 @@ REACHABLE = {
 }
 
 
-@pytest.mark.parametrize("name", REACHABLE)
+#: Tests of the keys and of the navigation open the same pages from other networks.
+OPENED_ELSEWHERE = (
+    "a node's log",
+    "a node's events",
+    "a node's YAML",
+    "a node by its name",
+    "a cluster",
+    "an organization",
+    "its releases",
+    "the shared releases",
+    "all hostnames",
+    "its repair",
+)
+
+
+@pytest.mark.parametrize("name", repeat_unless(REACHABLE, lambda name: name not in OPENED_ELSEWHERE))
 async def test_everything_is_reachable_from_a_cell_or_the_palette(name):
     start, keys, *texts = REACHABLE[name]
     async with open_dashboard(FakeWatch(two_lost_endorsers()), (80, 24)) as (pilot, _):

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.explanation import explain
+from tests.marks import repeated
 from tests.ui.dashboard.dashboard_driver import click_text, get_topic, open_dashboard, press, wait_until_drawn
 from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
@@ -28,7 +29,7 @@ async def test_all_causes_stay_listed_wherever_the_cursor_is():
         assert get_topic(pilot).number == 2
 
 
-@pytest.mark.parametrize("enough", [1, 2])
+@pytest.mark.parametrize("enough", [repeated(1), 2])
 async def test_the_cursor_prefers_the_cause_whose_repair_is_enough(enough, monkeypatch):
     add_effects = explain.add_effects
 

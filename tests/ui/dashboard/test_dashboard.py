@@ -34,6 +34,7 @@ from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.findings.problems import draw_problem, from_finding
+from tests.marks import repeated
 from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import (
     click_cell,
@@ -76,8 +77,16 @@ async def wait_for_log(pilot: Pilot[Any]) -> None:
     await settle(pilot)
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
-@pytest.mark.parametrize("name", STATES)
+@pytest.mark.parametrize(
+    ("name", "size"),
+    [
+        (pytest.param if size == SIZES[0] or name == "image-gone" else repeated)(
+            name, size, id=f"{name}-{size[0]}x{size[1]}"
+        )
+        for name in STATES
+        for size in SIZES
+    ],
+)
 async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(STATES[name]()), size) as (pilot, _):
         await wait_for_log(pilot)

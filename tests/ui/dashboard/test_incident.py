@@ -20,6 +20,7 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import besu_pages, describe_network, per_cluster, take_snapshot
+from tests.marks import repeated
 from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import (
     click_text,
@@ -66,7 +67,7 @@ async def test_a_fault_moves_the_cursor_once_when_the_user_is_idle_and_nothing_e
         assert get_topic(pilot).finding.code == "API-DOWN"
 
 
-@pytest.mark.parametrize("size", [(80, 24), (140, 40)], ids=["80x24", "140x40"])
+@pytest.mark.parametrize("size", [(80, 24), repeated((140, 40))], ids=["80x24", "140x40"])
 async def test_two_faults_are_both_named_with_their_places(size):
     async with open_dashboard(FakeWatch(two_faults()), size) as (pilot, _):
         assert get_topic(pilot).title == "Gateway in west"

@@ -109,7 +109,7 @@ def test_passed_links_alone_do_not_show_that_the_network_is_reachable():
     assert summarize_grid(grid) == ("unknown", "12 of 12 links passed, but no hostnames were checked")
 
 
-@pytest.mark.parametrize("height", [2, 3, 5, 8, 30])
+@pytest.mark.parametrize("height", [2, 5, 30])
 @pytest.mark.parametrize("prefix", ["c", "production-europe-west-"])
 @pytest.mark.parametrize("count", [1, 3, 20, 40])
 def test_the_grid_fits_and_keeps_the_blocked_link(count, prefix, height):

@@ -20,6 +20,7 @@ from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
+from tests.sampling import repeat_unless
 from tests.ui.dashboard.sample_snapshots import (
     before_first_query,
     healthy,
@@ -84,9 +85,21 @@ def strike_west(fault):
 LATENT = {"cordoned", "no-storage-class", "service-selector"}
 
 
-@pytest.mark.parametrize(
-    "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - LATENT], ids=lambda one: one.name
-)
+MARKED = [fault for fault in FAULTS if fault.name in RECORDINGS.keys() - LATENT]
+
+
+def is_telling(fault):
+    """Whether the mark is elsewhere than on the node, or the fault stands for the many that strike its pod."""
+    return "marks" in CASES[fault.name] or fault.name in {
+        "certificate-expired",
+        "role-missing",
+        "rights",
+        "image-missing",
+        "disk-full",
+    }
+
+
+@pytest.mark.parametrize("fault", repeat_unless(MARKED, is_telling), ids=lambda fault: fault.name)
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
     place = "west" if fault.scope == "cluster" else CASES[fault.name].get("marks", "carrier/member#1")
     board = build_snapshot_board(strike_west(fault))

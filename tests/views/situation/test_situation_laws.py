@@ -138,7 +138,7 @@ def check_history(snapshot, diagnosis, situations, headline):
     assert list(history.entries) == entries
 
 
-@pytest.mark.parametrize("path", sample(STORED, 4))
+@pytest.mark.parametrize("path", sample(STORED, 12))
 def test_views_agree_on_real_faults(path):
     assert check_agreement(load(path)).nodes
 

@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 from bevel_tui.clusters.state.bundle_file import MAX_BYTES, Bundle, Item, dump, load_bundle, parse_bundle, save_bundle
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.steps import ObjectRef
+from tests.sampling import count_examples
 
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\nMIIBszCCAVmgAwIBAgIU\n-----END CERTIFICATE-----\n"
 KEY = "-----BEGIN EC PRIVATE KEY-----\nMHcCAQEE\n-----END EC PRIVATE KEY-----\n"
@@ -46,7 +47,7 @@ def test_a_person_can_read_it() -> None:
     assert parse_bundle(text.encode()) == bundle()
 
 
-@settings(max_examples=200)
+@settings(max_examples=count_examples(60, 200))
 @example({"0": ":\u00a0".encode()}, [])
 @given(
     st.dictionaries(st.text(min_size=1, max_size=20), st.binary(max_size=60) | st.text(max_size=60).map(str.encode)),

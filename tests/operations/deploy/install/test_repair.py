@@ -1,4 +1,4 @@
-"""The repair table: every cell is defined, every cell is carried out against a recording Helm, none is blind."""
+"""The repair table: every cell is defined, every repair is carried out against a recording Helm, none is blind."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any, get_args
 
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.clusters.helm.driver import HelmOperation
@@ -23,6 +23,7 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import DIGEST, NETWORK, WRITTEN
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef
+from tests.sampling import count_examples
 
 NOW = 1_700_000_000.0
 JOB = ObjectRef("batch/v1", "Job", "j", "ns")
@@ -101,6 +102,7 @@ def test_no_cell_is_blind(cell: tuple[Situation, Hooks]) -> None:
         assert (action.verb, action.forget, action.uninstall) == (None, "none", False)
 
 
+@settings(max_examples=count_examples(40, 100))
 @given(st.lists(st.sampled_from(STATUSES), max_size=5), st.booleans())
 def test_each_release_history_has_exactly_one_repair(history: list[str], ours: bool) -> None:
     network = "supply" if ours else None
@@ -149,8 +151,23 @@ HISTORY: dict[Situation, tuple[tuple[str, ...], dict[str, Any]]] = {
 }
 
 
+#: Each situation with both kinds of hooks. Other hooks only make a difference to a first installation.
+EXECUTED_CELLS = [
+    *((situation, "both") for situation in get_args(Situation)),
+    ("absent", "none"),
+    ("pending-install", "delete"),
+    ("failed-first", "none"),
+    ("failed-first", "install"),
+    ("failed-first", "delete"),
+]
+
+
+def test_every_repair_of_a_situation_is_executed() -> None:
+    assert {TABLE[cell] for cell in EXECUTED_CELLS} == set(TABLE.values())
+
+
 @pytest.mark.looptime(start=0)
-@pytest.mark.parametrize("cell", sorted(TABLE))
+@pytest.mark.parametrize("cell", EXECUTED_CELLS, ids="-".join)
 async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
     harness: Any, cell: tuple[Situation, Hooks]
 ) -> None:

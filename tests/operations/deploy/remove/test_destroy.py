@@ -24,6 +24,7 @@ from bevel_tui.plan.removal_order import removal_needs
 from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.records.events import DATA_KEPT
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseStep
+from tests.sampling import count_examples
 
 pytestmark = pytest.mark.looptime(start=0)
 
@@ -206,7 +207,7 @@ async def test_deploy_after_destroy_brings_it_back(harness: Any) -> None:
     assert events[-1].exit_code == 0
 
 
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=count_examples(60, 200), deadline=None)
 @given(st.data())
 def test_nothing_is_removed_before_what_depended_on_it(data: Any) -> None:
     count = data.draw(st.integers(1, 10))

@@ -34,7 +34,12 @@ from tests.operations.deploy.preset_harness import (
 
 SMALL = str(Path(__file__).parents[3] / "faults" / "small.yaml")
 #: with two clusters, a ledger's plan has all its kinds of steps; more nodes only repeat them, at a quadratic cost
-PRESETS = [pytest.param(SMALL, id="small"), repeated("fabric-two-clusters"), repeated("indy-two-clusters")]
+PRESETS = [
+    pytest.param(SMALL, 4, id="small-sampled"),
+    repeated(SMALL, 1, id="small"),
+    repeated("fabric-two-clusters", 1, id="fabric-two-clusters"),
+    repeated("indy-two-clusters", 1, id="indy-two-clusters"),
+]
 #: what differs between two deployments that are the same, in metadata and in the labels of Helm's records
 _TIMES = {"uid", "creationTimestamp", "resourceVersion", "generation"}
 _COUNTS = {"modifiedAt", "version"}
@@ -145,8 +150,10 @@ def _nothing_twice(
     assert asked <= ({"unchanged"} if was_closed else {"ok"}), (where, asked)
 
 
-@pytest.mark.parametrize("preset", PRESETS)
-def test_next_run_completes_after_a_kill_at_any_event(preset: str, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(("preset", "stride"), PRESETS)
+def test_next_run_completes_after_a_kill_at_any_event(
+    preset: str, stride: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     network = load(preset)
     for name in make_secret_variables(network):
         monkeypatch.setenv(name, f"canary-{name}")
@@ -160,7 +167,7 @@ def test_next_run_completes_after_a_kill_at_any_event(preset: str, monkeypatch: 
     assert [index for moment in recording.moments for index in moment.events] == list(range(len(recording.events)))
     wanted = dump(undisturbed)
     assert not any(key[2] == "Lease" for key in wanted), "it is given back"
-    for moment in recording.moments:
+    for moment in recording.moments[::-stride]:  # from the end, to include the run that has finished
         survives(PresetHarness(network, plan, moment.state), moment, wanted)
     quiet = len(undisturbed.writes())
     assert run_in_loop_time(rerun_deployment(undisturbed))[-1].exit_code == 0  # type: ignore[union-attr]

@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, TaskHold, execute
 from bevel_tui.records.problem import Problem
+from tests.sampling import count_examples
 
 
 @st.composite
@@ -39,7 +40,7 @@ def run_in_virtual_time(coroutine) -> None:  # type: ignore[no-untyped-def]
         loop.close()
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=count_examples(50, 150), deadline=None)
 @given(graphs())
 def test_tasks_start_after_their_dependencies_and_a_failure_skips_only_dependants(graph) -> None:  # type: ignore[no-untyped-def]
     tasks, durations, failing = graph
@@ -77,7 +78,7 @@ def test_tasks_start_after_their_dependencies_and_a_failure_skips_only_dependant
     run_in_virtual_time(check())
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=count_examples(60, 150), deadline=None)
 @given(graphs(), st.randoms(use_true_random=False))
 def test_task_that_needs_only_a_part_starts_early_even_if_its_dependency_fails_later(graph, random) -> None:  # type: ignore[no-untyped-def]
     plain, durations, failing = graph
@@ -122,7 +123,7 @@ async def test_task_that_times_out_after_its_dependency_failed_names_that_depend
     assert "5 s" in results["peer"].reason and "node" in results["peer"].reason
 
 
-@settings(max_examples=80, deadline=None)
+@settings(max_examples=count_examples(30, 80), deadline=None)
 @given(graphs(), st.integers(1, 3))
 def test_all_tasks_finish_without_exceeding_the_slot_limit(graph, limit: int) -> None:  # type: ignore[no-untyped-def]
     tasks, durations, _ = graph

@@ -7,6 +7,7 @@ from itertools import chain, product
 import pytest
 
 from bevel_tui.plan.decide.start_rules import classify_nodes
+from tests.marks import repeated
 from tests.plan.decide.start_rules import ledger_model
 from tests.plan.decide.start_rules.ledger_model import Start
 from tests.plan.decide.start_rules.node_histories import (
@@ -45,7 +46,9 @@ def find_first_fork(family, counts=None):
 
 
 @pytest.mark.parametrize(
-    "family", [*list_families(1), *list_families(2), *list_families(3), Family("raft", 4), Family("bft", 4)], ids=str
+    "family",
+    [*list_families(1), *list_families(2), *list_families(3), repeated(Family("raft", 4)), Family("bft", 4)],
+    ids=str,
 )
 def test_no_history_forks_without_consent(family):
     counts = Counter()

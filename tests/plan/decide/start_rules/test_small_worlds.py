@@ -22,9 +22,16 @@ from tests.plan.decide.start_rules.small_worlds import (
     running,
     stopped,
 )
+from tests.sampling import repeat_unless
+
+FAMILIES = [family for size in (1, 2, 3, 4) for family in list_families(size)]
+#: BFT first tolerates a fault with four voters. Raft does with three, and each kind of history exists with three.
+LARGE_FAMILIES = {"blind-4", "bft-4", "bft-4-from-4+1", "bft-4-from-4+0-via-1-recorded", "raft-4-from-4+1"}
 
 
-@pytest.mark.parametrize("family", [family for size in (1, 2, 3, 4) for family in list_families(size)], ids=str)
+@pytest.mark.parametrize(
+    "family", repeat_unless(FAMILIES, lambda family: family.size < 4 or str(family) in LARGE_FAMILIES), ids=str
+)
 def test_no_start_without_consent_can_fork(family):
     counts = Counter()
     assert next(list_forks(family, counts=counts), None) is None

@@ -14,6 +14,7 @@ from bevel_tui.platforms.fabric.chart_names import APPROVE, COMMIT, EXTERNAL_INS
 from bevel_tui.platforms.fabric.charts.chart_facts import format_invoke_arguments
 from bevel_tui.platforms.fabric.charts.lifecycle_scripts import CHARTS, list_script_lines
 from bevel_tui.platforms.fabric.definitions.policies import dump_rule, parse_policy
+from tests.marks import repeated
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
 
@@ -133,13 +134,13 @@ def with_policy(text):
         pytest.param(approved_by("ab"), {}, 0, ["commit 2 2 a b"], id="majority"),
         pytest.param(approved_by("a"), {}, WAITS, [], id="minority"),
         pytest.param(approved_by("abc") | {"down.b": ""}, {}, 0, ["commit 2 2 a c"], id="peer down"),
-        pytest.param(approved_by("ab") | {"down.b": ""}, {}, WAITS, [], id="needed peer down"),
+        repeated(approved_by("ab") | {"down.b": ""}, {}, WAITS, [], id="needed peer down"),
         pytest.param(approved_by("a"), {"lifecycle": ANY}, WAITS, [], id="could commit but not endorse"),
-        pytest.param(approved_by("a"), {"lifecycle": ANY, "endorsement": ANY}, 0, ["commit 2 2 a"], id="any"),
+        repeated(approved_by("a"), {"lifecycle": ANY, "endorsement": ANY}, 0, ["commit 2 2 a"], id="any"),
         pytest.param(approved_by("ab"), {"lifecycle": ONLY_C}, WAITS, [], id="signature policy unmet"),
-        pytest.param(approved_by("ac"), {"lifecycle": ONLY_C}, 0, ["commit 2 2 a c"], id="signature policy met"),
+        repeated(approved_by("ac"), {"lifecycle": ONLY_C}, 0, ["commit 2 2 a c"], id="signature policy met"),
         pytest.param(approved_by("ab"), with_policy("AND('a.peer','c.peer')"), WAITS, [], id="own policy unmet"),
-        pytest.param(
+        repeated(
             approved_by("ab"),
             with_policy("AND('a.peer',OR('b.peer','c.peer'))"),
             0,
@@ -154,12 +155,12 @@ def with_policy(text):
             id="partner",
         ),
         pytest.param(approved_by("ab"), {"COLLECTION_RULE": '"c"'}, WAITS, [], id="collection policy unmet"),
-        pytest.param(approved_by("ac"), {"COLLECTION_RULE": '"c"'}, 0, ["commit 2 2 a c"], id="collection policy met"),
+        repeated(approved_by("ac"), {"COLLECTION_RULE": '"c"'}, 0, ["commit 2 2 a c"], id="collection policy met"),
         pytest.param(approved_by("ab"), {"RUNNERS": "a"}, 0, ["commit 2 2 a b"], id="too few runners anyway"),
         pytest.param(approved_by("ab") | {"race": ""}, {}, 0, [], id="another operator is faster"),
         pytest.param(SECOND, {}, 0, [], id="committed"),
         pytest.param({"committed": "2 3 -"}, {}, 1, [], id="another definition wins"),
-        pytest.param({"committed": "2 3 -"}, {"PROPOSES": "false"}, 0, [], id="outdated preset"),
+        repeated({"committed": "2 3 -"}, {"PROPOSES": "false"}, 0, [], id="outdated preset"),
     ],
 )
 def test_a_commit_needs_approvers_who_can_also_endorse(tmp_path, files, settings, code, sent):
