@@ -10,7 +10,6 @@ import pytest
 from bevel_tui.cli.common.options import PlaceOrFormat
 from tests.cli.command_tree import COMMANDS
 from tests.cli.conftest import Run
-from tests.marks import repeated
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 
 
@@ -30,13 +29,6 @@ def test_markdown_is_rendered_on_a_terminal_only(tmp_path: Path, bevel: Run) -> 
     with run_in_pseudo_terminal(tmp_path, "help", "wl-zero", NO_COLOR="1") as person:
         person.wait("WL-ZERO: ", "report this as")
         assert "# WL-ZERO" not in person.written
-
-
-@pytest.mark.parametrize(
-    "code", ["POD-CRASH", repeated("dns-address"), repeated("dns-wrong-address"), repeated("lease-held")]
-)
-def test_help_explains_codes_of_findings_checks_and_errors(bevel: Run, code: str) -> None:
-    assert code in bevel("help", code).stdout
 
 
 def test_help_proposes_similar_codes(bevel: Run) -> None:

@@ -15,6 +15,7 @@ from bevel_tui.cli.common.command_names import HIDDEN
 from bevel_tui.cli.common.short_help import COMMON_OPTIONS
 from tests.cli.command_tree import COMMANDS
 from tests.docs.argument_parsing import parse_arguments
+from tests.marks import repeated
 
 EVERY_COMMAND = {**COMMANDS, **{f"bevel-tui {name}": cli.get_command(click.Context(cli), name) for name in HIDDEN}}
 #: click leaves two of a terminal's 80 columns free
@@ -31,7 +32,7 @@ def list_flags(lines: list[str]) -> list[str]:
     return re.findall(r"^  (?:-\w, )?(--[a-z-]+)", "\n".join(lines), re.MULTILINE)
 
 
-@pytest.mark.parametrize("program", ["bevel-tui", "kubectl bevel"])
+@pytest.mark.parametrize("program", ["kubectl bevel", repeated("bevel-tui")])
 @pytest.mark.parametrize("path", EVERY_COMMAND)
 def test_short_help_fits_80x24_with_the_next_prompt(path: str, program: str) -> None:
     lines = show_help(path, program=program)

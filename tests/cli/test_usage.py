@@ -159,7 +159,7 @@ def test_shared_failure_is_printed_once(bevel: Run, tmp_path: Path) -> None:
 def test_plan_is_offline_and_the_same_twice(bevel: Run, tmp_path: Path) -> None:
     path = preset(tmp_path)
     first = bevel("plan", "--preset", path, "-o", "json", KUBECONFIG=str(tmp_path / "absent"))
-    again = bevel("plan", "--preset", path, "-o", "json", PYTHONHASHSEED="7")
+    again = bevel("plan", "--preset", path, "-o", "json")  # tests/plan/test_offline.py varies the hash seed
     assert first.returncode == 0, first.stderr
     assert first.stdout == again.stdout
     plan = json.loads(first.stdout)

@@ -113,7 +113,7 @@ async def test_requests_grow_with_the_number_of_nodes(fault):
     assert large.most_in_flight <= 24
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("fault", repeat_except(FAULTS, "none", "one direction", "one sender", "one target", "all"))
 async def test_a_sample_gives_the_verdict_that_all_pairs_would(fault, monkeypatch):
     sampled, complete = FakeNetwork(12, FAULTS[fault]), FakeNetwork(12, FAULTS[fault])
     verdict = await sampled.judge()

@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.object_fields import quote
 from tests.diagnosis.recorded_cluster import read_cluster
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import halted
+from tests.marks import repeated
 
 LINES = {
     "ruler": "-" * 80,
@@ -22,7 +23,7 @@ LINES = {
 
 
 @pytest.mark.parametrize("name", LINES)
-@pytest.mark.parametrize("has_crashed", [True, False])
+@pytest.mark.parametrize("has_crashed", [True, repeated(False)])
 async def test_long_line_takes_little_processor_time(name, has_crashed):
     line = f"Error: odd start {LINES[name]} odd end"
     cluster = (

@@ -14,7 +14,6 @@ from bevel_tui.views.network_state import explain_networks
 from tests.diagnosis.ledger_snapshots import locate_first_cause
 from tests.diagnosis.snapshot_builders import disown_releases
 from tests.diagnosis.stored_snapshots import SNAPSHOTS, read
-from tests.sampling import sample_every
 
 #: the code of the first cause and its place in the network, for every snapshot that the project stores
 FIRST_CAUSES = {
@@ -122,7 +121,7 @@ def test_every_stored_snapshot_has_an_expected_first_cause():
     assert SNAPSHOTS.keys() == FIRST_CAUSES.keys()
 
 
-@pytest.mark.parametrize("name", sample_every(3, FIRST_CAUSES))
+@pytest.mark.parametrize("name", FIRST_CAUSES)
 def test_first_cause(name):
     assert describe_first_cause(read(name)) == FIRST_CAUSES[name]
 

@@ -36,7 +36,6 @@ QUORUMS = {
 }
 NEIGHBOUR_PORTS = "15010-15043"
 WIDE, NARROW = ("10.0.0.0/8",), ("10.1.0.0/16",)
-ledgers = pytest.mark.parametrize("ledger", NODES)
 
 
 def sample_ledgers(*always):
@@ -288,7 +287,7 @@ def test_members_added_by_hand_count_for_the_quorum(ledger, list_name, leaving, 
     assert "members-from-records" not in [notice.code for notice in proposal.notices]
 
 
-@ledgers
+@sample_ledgers("besu", *QUORUMS)
 def test_a_silent_ledger_is_reported_only_if_it_matters(ledger):
     world = deploy_in_turn((ledger,))
     unverified = ["settings-unverified"] if ledger in ("besu", "fabric") else []

@@ -99,7 +99,7 @@ def test_the_restriction_is_claimed_only_for_the_present_organizations():
     ]
 
 
-@pytest.mark.parametrize("ledger", ["besu", "quorum"])
+@pytest.mark.parametrize("ledger", ["besu", repeated("quorum")])
 @pytest.mark.parametrize(("before", "after"), [([], [TOKEN]), ([TOKEN], [])], ids=["added", "removed"])
 def test_switching_the_token_is_not_reported_as_a_correction(ledger, before, after):
     proposal = propose_without_gamma(ledger, before, after)

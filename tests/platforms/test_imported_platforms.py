@@ -7,6 +7,8 @@ import sys
 
 import pytest
 
+from tests.marks import repeated
+
 #: what `status` and `deploy` look up for each release
 PROGRAM = """
 import sys
@@ -25,7 +27,7 @@ print(*{name.split(".")[2] for name in sys.modules if name.startswith("bevel_tui
 
 @pytest.mark.parametrize(
     ("preset", "folders"),
-    [("fabric-chaincode", {"common", "fabric"}), ("besu-haproxy", {"common", "ethereum", "besu"})],
+    [repeated("fabric-chaincode", {"common", "fabric"}), ("besu-haproxy", {"common", "ethereum", "besu"})],
 )
 def test_no_other_platform_is_imported(preset: str, folders: set[str]) -> None:
     output = subprocess.run([sys.executable, "-c", PROGRAM, preset], capture_output=True, text=True, check=True).stdout

@@ -52,10 +52,14 @@ async def split_clusters(deployed: DeployedNetwork) -> None:
         await site.client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": rules})
 
 
+def make_case(ledger: str):
+    """Both editions of Corda give the same evidence, so the default run deploys the one that no other test does."""
+    marks = [mark_deployed_copy(f"{ledger}-two-clusters"), *[pytest.mark.repeated] * (ledger == "corda")]
+    return pytest.param(ledger, marks=marks)
+
+
 @pytest.mark.sandbox
-@pytest.mark.parametrize(
-    "ledger", [pytest.param(name, marks=mark_deployed_copy(f"{name}-two-clusters")) for name in SPLITS]
-)
+@pytest.mark.parametrize("ledger", list(map(make_case, SPLITS)))
 def test_verdict_of_a_healthy_and_of_a_split_network(ledger: str) -> None:
     @with_deployed_copy(f"{ledger}-two-clusters")
     async def split_and_judge(deployed: DeployedNetwork) -> None:

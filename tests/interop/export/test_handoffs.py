@@ -22,6 +22,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.records.steps import HandoffStep
+from tests.marks import repeated
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None or shutil.which("sh") is None, reason="needs sh and jq")
 
@@ -133,7 +134,9 @@ def matching(pattern: str) -> tuple[str, str]:
     return line, found[1]
 
 
-@pytest.mark.parametrize("preset", ["besu-two-clusters", "fabric-two-clusters", "corda-enterprise-two-clusters"])
+@pytest.mark.parametrize(
+    "preset", ["besu-two-clusters", repeated("fabric-two-clusters"), "corda-enterprise-two-clusters"]
+)
 def test_between_operators_a_file_goes(preset: str, tmp_path: Path) -> None:
     """One side's script leaves a file that the other side's script takes; neither asks the other's cluster."""
     whole = load(preset)

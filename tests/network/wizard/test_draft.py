@@ -21,7 +21,7 @@ from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.steps import Step
 from bevel_tui.records.survey import FoundGateway, SurveyRow
-from tests.marks import repeated
+from tests.marks import repeat_except, repeated
 from tests.sampling import sample_presets
 
 
@@ -284,7 +284,7 @@ def test_a_draft_of_version_0_12_keeps_the_names_that_it_refers_to() -> None:
     assert homes == [("supplychain", "east"), ("carrier", "west")]
 
 
-@pytest.mark.parametrize("platform", PLATFORMS)
+@pytest.mark.parametrize("platform", repeat_except(PLATFORMS, "besu", "fabric", "indy"))
 def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
     """Three networks on the same simulated clusters, each with nothing but proposals."""
     plans: list[tuple[str, tuple[Step, ...]]] = []

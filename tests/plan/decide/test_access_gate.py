@@ -9,6 +9,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import ExitCode
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeated
 
 RANGES = {"source_ranges": ["203.0.113.0/24"]}
 PERMISSIONS = "BESU_PERMISSIONS_NODES_CONTRACT_ENABLED"
@@ -78,7 +79,9 @@ def test_only_an_edit_of_an_older_open_network_has_to_choose(ledger):
         (write(exposure=RANGES), write(exposure={"rpc": "public"})),
         (write(), write(pods=set_env("BESU_GRAPHQL_HTTP_ENABLED"))),
         (write(settings=WITH_PERMISSIONS, pods=set_env(PERMISSIONS)), write()),
-        (write(settings=WITH_PERMISSIONS, pods=set_env(PERMISSIONS)), write(pods=set_env(PERMISSIONS, "false"))),
+        repeated(
+            write(settings=WITH_PERMISSIONS, pods=set_env(PERMISSIONS)), write(pods=set_env(PERMISSIONS, "false"))
+        ),
         (
             write(settings=WITH_PERMISSIONS, pods=set_env(PERMISSIONS)),
             write(settings={"version": "26.10.2"}, pods=set_env(PERMISSIONS)),

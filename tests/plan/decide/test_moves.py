@@ -53,7 +53,7 @@ def test_the_documented_restore_drill_needs_no_consent(layout):
     assert model.clean_up("new").successor is None  # not refused, and nothing has moved
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize("layout", sample_every(2, LAYOUTS))
 def test_the_documented_move_needs_no_consent(layout):
     model = deploy_layout(layout)
     model.move()

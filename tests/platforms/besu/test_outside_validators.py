@@ -7,6 +7,7 @@ from bevel_tui.operations.deploy.recording.founding_record import build_initial_
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.records.objects import KubeObject
 from tests.laws.cluster_model import ClusterModel
+from tests.marks import repeated
 from tests.platforms.networks import besu
 
 
@@ -34,7 +35,7 @@ def start_chain(*outsiders):
     return model
 
 
-@pytest.mark.parametrize("edit", [{"block_period": 2}, {"empty_block_period": 30}, {"evm_version": "osaka"}])
+@pytest.mark.parametrize("edit", [{"block_period": 2}, repeated({"empty_block_period": 30}), {"evm_version": "osaka"}])
 def test_an_outside_validator_blocks_a_rule_change(edit):
     assert start_chain().propose(chain(**edit)).error is None
     proposal = start_chain("0xb7").propose(chain(**edit))

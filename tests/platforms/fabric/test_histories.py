@@ -13,7 +13,6 @@ from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.history import get_channel_history
 from tests.platforms.networks import fabric
-from tests.sampling import count_examples
 
 NAMES = ("alpha", "beta", "gamma", "delta")
 
@@ -39,7 +38,7 @@ def networks(draw: st.DrawFn, version: str) -> Network:
     return fabric(platform={"version": version, "channels": channels}, organizations=organizations)
 
 
-@settings(max_examples=count_examples(15, 30))
+@settings(max_examples=30)
 @given(data=st.data(), version=st.sampled_from(["2.5.4", "2.2.2"]))
 def test_every_new_update_has_signers_that_stay(data: st.DataObject, version: str) -> None:
     history = [

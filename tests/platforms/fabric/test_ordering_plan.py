@@ -17,6 +17,7 @@ from bevel_tui.platforms.fabric.history import plan_changes
 from bevel_tui.platforms.fabric.members import list_memberships
 from bevel_tui.platforms.fabric.steps.ordering_changes import RESTART_VARIABLE
 from tests.platforms.fabric.ordering_records import deploy, make_network, plan_releases, store
+from tests.sampling import sample_every
 
 CENTRAL = make_network(maker=3, carrier=0, bank=0)
 SPREAD = make_network(maker=1, carrier=1, bank=1)
@@ -87,7 +88,7 @@ def test_finished_change_keeps_its_releases_and_gates_no_node() -> None:
         assert not after[name].upgrades_after
 
 
-@pytest.mark.parametrize("done", range(7))
+@pytest.mark.parametrize("done", sample_every(2, range(7)))
 @pytest.mark.parametrize("wanted", [CENTRAL, SPREAD], ids=["rollback", "continuation"])
 def test_interrupted_change_ends_with_the_presets_orderers(done: int, wanted: Network) -> None:
     state = interrupt(deploy(CENTRAL), SPREAD, done=done)

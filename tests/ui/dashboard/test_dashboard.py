@@ -417,7 +417,7 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
 
 
 @pytest.mark.parametrize(
-    ("state", "keys"), [(healthy, ("space", "l")), (with_missing_image, ("left", "space", "enter"))]
+    ("state", "keys"), [repeated(healthy, ("space", "l")), (with_missing_image, ("left", "space", "enter"))]
 )
 async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
     async with open_dashboard(FakeWatch(state())) as (pilot, _):

@@ -211,7 +211,7 @@ def add_lease(snapshot):
     return replace(snapshot, clusters=(replace(east, objects={**east.objects, "Lease": (lease,)}), west))
 
 
-@pytest.mark.parametrize("change", [add_lease, with_missing_image])
+@pytest.mark.parametrize("change", [add_lease, repeated(with_missing_image)])
 async def test_a_later_run_or_fault_ends_the_note_about_a_repair_that_worked(change):
     fake_watch = FakeWatch(scaled_to_zero("validator-1"))
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):

@@ -20,7 +20,7 @@ from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
-from tests.sampling import repeat_unless
+from tests.sampling import repeat_unless, sample_every
 from tests.ui.dashboard.sample_snapshots import (
     before_first_query,
     healthy,
@@ -38,20 +38,23 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
 
 @pytest.mark.parametrize(
     ("name", "marks"),
-    [
-        ("besu-body-limit", ["east gateway"]),
-        ("besu-blocked-port", ["carrier/member#1"]),
-        ("besu-lame-delegation", ["east DNS"]),
-        ("besu-removed-peers", ["east links", "west links"]),
-        ("besu-wrong-load-balancer", ["west gateway"]),
-        ("certificate-expired", ["carrier/peer#1"]),
-        ("couchdb-disk-full", ["carrier/peer#1"]),
-        ("fabric-cut-outward", ["west links"]),
-        ("fabric-dead-resolver-after-restart", ["west"]),
-        ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
-        ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
-        ("hung-orderer", ["supplychain/orderer#1"]),
-    ],
+    sample_every(
+        2,
+        [
+            ("besu-body-limit", ["east gateway"]),
+            ("besu-blocked-port", ["carrier/member#1"]),
+            ("besu-lame-delegation", ["east DNS"]),
+            ("besu-removed-peers", ["east links", "west links"]),
+            ("besu-wrong-load-balancer", ["west gateway"]),
+            ("certificate-expired", ["carrier/peer#1"]),
+            ("couchdb-disk-full", ["carrier/peer#1"]),
+            ("fabric-cut-outward", ["west links"]),
+            ("fabric-dead-resolver-after-restart", ["west"]),
+            ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
+            ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
+            ("hung-orderer", ["supplychain/orderer#1"]),
+        ],
+    ),
 )
 def test_real_faults_are_red_where_they_were_made(name, marks):
     assert list_marks(build_snapshot_board(load(DIAGNOSIS / "real" / f"{name}.json.gz")), [CAUSE]) == marks
