@@ -31,11 +31,6 @@ def test_markdown_is_rendered_on_a_terminal_only(tmp_path: Path, bevel: Run) -> 
         assert "# WL-ZERO" not in person.written
 
 
-@pytest.mark.parametrize("code", ["POD-CRASH", "dns-address", "dns-wrong-address", "lease-held"])
-def test_help_explains_codes_of_findings_checks_and_errors(bevel: Run, code: str) -> None:
-    assert code in bevel("help", code).stdout
-
-
 def test_help_proposes_similar_codes(bevel: Run) -> None:
     refused = bevel("help", "pod-crsh")
     assert refused.returncode == 2

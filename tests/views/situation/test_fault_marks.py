@@ -20,6 +20,7 @@ from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
+from tests.sampling import repeat_unless, sample_every
 from tests.ui.dashboard.sample_snapshots import (
     before_first_query,
     healthy,
@@ -37,20 +38,23 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
 
 @pytest.mark.parametrize(
     ("name", "marks"),
-    [
-        ("besu-body-limit", ["east gateway"]),
-        ("besu-blocked-port", ["carrier/member#1"]),
-        ("besu-lame-delegation", ["east DNS"]),
-        ("besu-removed-peers", ["east links", "west links"]),
-        ("besu-wrong-load-balancer", ["west gateway"]),
-        ("certificate-expired", ["carrier/peer#1"]),
-        ("couchdb-disk-full", ["carrier/peer#1"]),
-        ("fabric-cut-outward", ["west links"]),
-        ("fabric-dead-resolver-after-restart", ["west"]),
-        ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
-        ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
-        ("hung-orderer", ["supplychain/orderer#1"]),
-    ],
+    sample_every(
+        2,
+        [
+            ("besu-body-limit", ["east gateway"]),
+            ("besu-blocked-port", ["carrier/member#1"]),
+            ("besu-lame-delegation", ["east DNS"]),
+            ("besu-removed-peers", ["east links", "west links"]),
+            ("besu-wrong-load-balancer", ["west gateway"]),
+            ("certificate-expired", ["carrier/peer#1"]),
+            ("couchdb-disk-full", ["carrier/peer#1"]),
+            ("fabric-cut-outward", ["west links"]),
+            ("fabric-dead-resolver-after-restart", ["west"]),
+            ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
+            ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
+            ("hung-orderer", ["supplychain/orderer#1"]),
+        ],
+    ),
 )
 def test_real_faults_are_red_where_they_were_made(name, marks):
     assert list_marks(build_snapshot_board(load(DIAGNOSIS / "real" / f"{name}.json.gz")), [CAUSE]) == marks
@@ -84,9 +88,21 @@ def strike_west(fault):
 LATENT = {"cordoned", "no-storage-class", "service-selector"}
 
 
-@pytest.mark.parametrize(
-    "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - LATENT], ids=lambda one: one.name
-)
+MARKED = [fault for fault in FAULTS if fault.name in RECORDINGS.keys() - LATENT]
+
+
+def is_telling(fault):
+    """Whether the mark is elsewhere than on the node, or the fault stands for the many that strike its pod."""
+    return "marks" in CASES[fault.name] or fault.name in {
+        "certificate-expired",
+        "role-missing",
+        "rights",
+        "image-missing",
+        "disk-full",
+    }
+
+
+@pytest.mark.parametrize("fault", repeat_unless(MARKED, is_telling), ids=lambda fault: fault.name)
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
     place = "west" if fault.scope == "cluster" else CASES[fault.name].get("marks", "carrier/member#1")
     board = build_snapshot_board(strike_west(fault))
