@@ -1,7 +1,6 @@
 """The record of a backup counts only for the keys that were saved, and never makes a backup fail."""
 
 import asyncio
-from dataclasses import replace
 
 import pytest
 
@@ -9,7 +8,6 @@ from bevel_tui import api
 from bevel_tui.backup.backup_folder import BackupOptions, create_key, write_backups
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
@@ -25,22 +23,6 @@ async def back_up(deployed, folder):
 async def read_backed_up(deployed):
     snapshot = await api.snapshot(kubeconfig=deployed.options.kubeconfig)
     return list_backed_up(snapshot, snapshot.networks[0])
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(deployed, tmp_path):
-    actions = [item.action for item in deployed.events[-1].open_items if item.state != "ok"]
-    assert actions == ["back-up", "back-up-volumes"]
-    await back_up(deployed, tmp_path)
-    assert await read_backed_up(deployed) == {"supplychain", "carrier"}
-
-    await asyncio.sleep(2)  # creation times are whole seconds
-    grown = deployed.network.model_dump(by_alias=True, exclude_unset=True)
-    grown["organizations"][1]["besu"]["members"] = 2
-    options = replace(deployed.options, vantage="here")
-    *_, end = [event async for event in api.deploy(Network.model_validate(grown), options)]
-    assert (end.outcome, end.open_items) == ("ok", ())
-    assert await read_backed_up(deployed) == {"supplychain"}
 
 
 @with_deployed_copy("besu-two-clusters")

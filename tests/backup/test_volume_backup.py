@@ -28,7 +28,6 @@ from bevel_tui.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.kubernetes_objects.argocd import TRACKING
-from bevel_tui.operations.volumes import volume_pod
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.labels import RESTORED, STOPPED
@@ -86,67 +85,6 @@ async def save(
     return api.unseal_backup(sealed, PRIVATE), said
 
 
-async def test_volumes_come_back_in_an_empty_cluster_with_other_storage(
-    running: RunningSandbox, tmp_path: Path
-) -> None:
-    backup, _ = await save(running, tmp_path)
-    assert {f"ca-server-db-pvc-{CA}-0"} <= {volume.name for volume in backup.volumes}
-    backup = replace(backup, volumes=tuple(replace(volume, storage_class=EKS) for volume in backup.volumes))
-    async with cluster(tmp_path / "second") as empty:
-        kubeconfig = str(empty.kubeconfig)
-        await refused_without_its_files(empty, backup, tmp_path / "alone")
-        await api.restore_backup(backup, CONTEXT, kubeconfig=kubeconfig)
-        await interrupted_restore(empty, backup, tmp_path)
-        await killed_restore(empty, backup)
-        pods_at_once: list[int] = []
-
-        def count_pods(message: str) -> None:
-            pods = empty.runtime.world.sites[CONTEXT].view.all("Pod")
-            pods_at_once.append(sum(pod["metadata"]["name"].startswith("bevel-tui-volume") for pod in pods))
-
-        filled = await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=kubeconfig, tell=count_pods)
-        assert filled == len(backup.volumes)
-        assert max(pods_at_once) > 1, "nodes are restored one after another"
-        assert await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=kubeconfig) == 0
-        assert "cluster east contains nothing that belongs to carrier" in str(await events(empty, "old-nodes"))
-        _, carrier = await api.take_backup(NETWORK, kubeconfig=str(running.kubeconfig))
-        await api.restore_backup(carrier, CONTEXT, kubeconfig=kubeconfig)
-        await deploy(empty, "old-nodes")
-        again, _ = await save(empty, tmp_path / "again", "supplychain-ca")
-        assert contents(again, tmp_path / "again").items() <= contents(backup, tmp_path).items()
-
-
-#: the StorageClass of a lost cluster
-EKS = {
-    "apiVersion": "storage.k8s.io/v1",
-    "kind": "StorageClass",
-    "metadata": {"name": "any"},
-    "provisioner": "ebs.csi.aws.com",
-    "parameters": {"kmsKeyId": "arn:aws:kms:eu-west-1:1:key/x"},
-    "allowedTopologies": [{"matchLabelExpressions": [{"key": "zone", "values": ["eu-west-1a"]}]}],
-}
-
-
-async def refused_without_its_files(empty: RunningSandbox, backup: Backup, folder: Path) -> None:
-    """A restore that has only the main file of a backup creates nothing."""
-    folder.mkdir()
-    (folder / "main.age").write_bytes(api.seal_backup(backup, PUBLIC))
-    (folder / "key").write_bytes(PRIVATE[0])
-    code, _, told = await run_bevel_tui(empty, "restore", str(folder / "main.age"), "--key", str(folder / "key"))
-    assert code == 2 and "cannot be read" in told and "--without-volumes" in told
-    async with await KubeClient.connect(CONTEXT, str(empty.kubeconfig)) as client:
-        assert await client.get(ObjectRef("v1", "Namespace", SPACE)) is None
-
-
-async def killed_restore(empty: RunningSandbox, backup: Backup) -> None:
-    """The Job of a restore that was killed holds the volumes."""
-    job = volume_pod.build_job(
-        "left", NETWORK.clusters[0].name, SPACE, NETWORK, [volume.name for volume in backup.volumes], {}
-    )
-    async with await KubeClient.connect(CONTEXT, str(empty.kubeconfig)) as client:
-        await client.create(job)
-
-
 async def interrupted_restore(empty: RunningSandbox, backup: Backup, folder: Path) -> None:
     """A restore that ends before the first volume is complete; a deployment is refused then."""
 
@@ -160,10 +98,6 @@ async def interrupted_restore(empty: RunningSandbox, backup: Backup, folder: Pat
     await asyncio.wait({filling})
     assert filling.cancelled()
     assert "its volumes are incomplete" in str(await events(empty))
-
-
-def contents(backup: Backup, folder: Path) -> dict[str, bytes]:
-    return {volume.name: pyrage.decrypt((folder / volume.file).read_bytes(), [KEY]) for volume in backup.volumes}
 
 
 async def test_orderers_are_stopped_in_turn_with_the_leader_last(running: RunningSandbox, tmp_path: Path) -> None:

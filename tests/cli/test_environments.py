@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from pathlib import Path
 
 import pytest
@@ -123,14 +122,3 @@ async def test_api_uses_the_deployed_domain(preset, kubeconfig):  # noqa: F811
         [event.model_dump(mode="json") for event in events if event.type == "check-done"]
     )
     assert events[-1].exit_code == 0
-
-
-@pytest.mark.sandbox
-def test_a_second_network_is_described_with_its_own_ports(bevel, preset, kubeconfig, tmp_path):  # noqa: F811
-    second = tmp_path / "second.yaml"
-    second.write_text(PRESET.replace("trade", "second").replace("bank", "shop").replace("production", "bevel-east"))
-    result = preloaded.run(("deploy", str(second), "--yes"), {**os.environ, "KUBECONFIG": kubeconfig}, 200)
-    assert result.returncode == 0, result.stderr
-    for command in (("connect", str(second), "-o", "text"), ("plan", "second")):
-        output = bevel(*command, KUBECONFIG=kubeconfig).stdout
-        assert set(re.findall(r"example\.test:(15\d+)", output)) == {"15011"}

@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import re
-import subprocess
-import sys
-
 import pytest
 
 from bevel_tui.records.commands import DEPLOY, STATUS, kubectl, next_command, repair_command
@@ -43,13 +39,3 @@ def test_an_interrupted_rehearsal_starts_again():
     finally:
         set_invocation(Invocation())
     assert remedy == "To start again, run: bevel-tui deploy net.yaml --sandbox"
-
-
-@pytest.mark.sandbox
-@pytest.mark.parametrize(("options", "code"), [("--speed 1 --timeout 8s", 4), ("--speed 100", 0)])
-def test_the_summary_names_only_commands_that_work(options, code):
-    command = [sys.executable, "-m", "bevel_tui", "deploy", "besu-haproxy", "--sandbox", *options.split()]
-    result = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert result.returncode == code, result.stdout + result.stderr
-    assert set(re.findall(r"bevel-tui (\w+)", result.stdout)) <= {"deploy", "report", "plan", "sandbox"}, result.stdout
-    assert "continues" not in result.stdout

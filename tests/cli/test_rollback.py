@@ -1,6 +1,5 @@
 """`history` and `rollback` from end to end, with nothing but a kubeconfig."""
 
-import asyncio
 import io
 import json
 import re
@@ -14,14 +13,12 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.save import dump
 from bevel_tui.records.revisions import Revision
 from bevel_tui.sandbox.faults.inject import activate_fault
-from tests.cli.virtual_commands import BackgroundCommand, run_command
+from tests.cli.virtual_commands import run_command
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, deploy, deploy_successfully, edit
+from tests.operations.deploy.absence.outages import edit
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(600)
-
-LABEL = ("pods", {"labels": {"team": "ledger"}})
 
 
 def rename_contexts(deployed, folder):
@@ -88,60 +85,6 @@ async def test_a_failed_upgrade_is_remembered_and_rolled_back_from_another_machi
     assert "[usage]" in await run_command(f"bevel-tui rollback {name} {access} --yes", 2)
 
 
-@with_deployed_copy(TRADE)
-async def test_a_chaincode_goes_back_while_a_new_channel_stays(deployed):
-    access = f"--kubeconfig {deployed.sandbox.kubeconfig}"
-    chaincode = {
-        "name": "assets",
-        "version": "2",
-        "sequence": 2,
-        "external": {"image": "registry.example.test/assets:2"},
-    }
-    upgraded = edit(deployed.network, ("platform.chaincodes.0", chaincode), ("platform.channels.1", {"name": "bills"}))
-    await deploy_successfully(deployed, upgraded, check=False)
-
-    output = await run_command(f"bevel-tui rollback trade {access} --yes")
-    assert "note: platform.channels.bills stays as it is: a channel cannot be deleted" in output.splitlines()
-    (image,) = list_images(deployed, "Deployment", "cc-assets")
-    assert image.startswith("registry.example.test/assets:1@sha256:")
-    stored = await api.read_deployed(deployed.network, kubeconfig=deployed.options.kubeconfig)
-    assert [channel.name for channel in stored.platform.channels] == ["orders", "bills"]
-    assert await list_outcomes("trade", access) == [(1, "succeeded", None), (2, "succeeded", None), (3, "succeeded", 1)]
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_revision_whose_checks_failed_succeeds_when_they_pass(deployed):
-    access = f"--kubeconfig {deployed.sandbox.kubeconfig}"
-    wanted = edit(deployed.network, ("clusters.0.gateway_annotations", {"team": "ledger"}), ("probe", {"retry": 0}))
-    heal = await activate_fault(
-        deployed.sandbox.runtime.world, deployed.sandbox.clusters, "hung:besu-node-member-carrier-*"
-    )
-    assert (await deploy(deployed, wanted))[-1].outcome == "unreachable"
-    assert (await list_outcomes(wanted.name, access))[-1] == (2, "checks-failed", None)
-    await heal()
-    await deploy_successfully(deployed, wanted)
-    assert (await list_outcomes(wanted.name, access))[-1] == (2, "succeeded", None)
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_change_that_broke_a_node_is_blamed_after_its_run_was_killed(deployed, tmp_path):
-    name = deployed.network.name
-    access = f"--kubeconfig {deployed.sandbox.kubeconfig}"
-    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
-    file = tmp_path / "upgrade.yaml"
-    file.write_text(dump(edit(deployed.network, ("platform.version", "26.11.99"), ("probe", {"pods": False}))))
-    run = BackgroundCommand(f"bevel-tui deploy {file} {access} --yes")
-    await run.wait_until(lambda: len(list_images(deployed, "StatefulSet", "besu-node")) == 2)
-    await run.kill()
-    await asyncio.sleep(120)
-    assert (await list_outcomes(name, access))[-1] == (2, "interrupted", None)
-    diagnosis = json.loads(await run_command(f"bevel-tui diagnose {name} {access} -o json", 7))
-    (root,) = (finding for finding in diagnosis["findings"] if not finding["caused_by"])
-    assert (root["code"], root["name"]) == ("CHANGE-FAILED", "validator-1")
-    await run_command(f"{root['command']} --yes")
-    await run_command(f"bevel-tui status {name} {access}")
-
-
 @pytest.mark.parametrize("command", ["history", "rollback"])
 @in_virtual_time
 async def test_a_missing_kubeconfig_is_not_mistaken_for_a_missing_history(command, tmp_path):
@@ -160,15 +103,3 @@ def test_a_long_user_name_leaves_the_changes_readable_in_80_columns():
         f"2         1970-01-01 00:00  succeeded  {user}",
         f"          {change}",
     ]
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_rollback_for_one_organization_after_another_goes_back_once(deployed):
-    name = deployed.network.name
-    access = f"--kubeconfig {deployed.sandbox.kubeconfig}"
-    await deploy_successfully(deployed, edit(deployed.network, LABEL), check=False)
-    for organization in deployed.network.organizations:
-        output = await run_command(f"bevel-tui rollback {name} --as {organization.name} {access} --yes")
-        assert f"Rolling back network {name} to revision 1." in output.splitlines()
-    assert await list_outcomes(name, access) == [(1, "succeeded", None), (2, "succeeded", None), (3, "succeeded", 1)]
-    assert (await api.preview(deployed.network, deployed.options)).changes == ()

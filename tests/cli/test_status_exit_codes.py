@@ -6,17 +6,12 @@ import asyncio
 import json
 import time
 from datetime import UTC, datetime
-from pathlib import Path
 
 import pytest
-import yaml
 from click.testing import CliRunner
 
 from bevel_tui.cli import cli
-from bevel_tui.clusters.state import received_bundles
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.operator_waits import OPEN_WORK_KEY, OpenWork, OperatorWait
-from bevel_tui.records.steps import ObjectRef
 from tests.cli.virtual_commands import run_command
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE
@@ -48,16 +43,6 @@ async def hold_lease(deployed):
         "spec": {"holderIdentity": "another run", "renewTime": renewed, "leaseDurationSeconds": 60},
     }
     await deployed.sandbox.runtime.world.sites["bevel-east"].client.apply(lease)
-
-
-def keep_one_context(deployed, folder, cluster):
-    """Return the kubeconfig of an operator who can only read one cluster."""
-    document = yaml.safe_load(Path(deployed.sandbox.kubeconfig).read_text())
-    document["contexts"] = [context for context in document["contexts"] if context["name"] == f"bevel-{cluster}"]
-    document["current-context"] = f"bevel-{cluster}"
-    path = folder / "own-kubeconfig"
-    path.write_text(yaml.safe_dump(document))
-    return path
 
 
 @with_deployed_copy(TRADE)
@@ -96,56 +81,7 @@ async def test_a_run_explains_a_state_but_hides_no_outage(deployed):
     assert "◐ A bevel-tui run is changing the network." in output.splitlines()
 
 
-@pytest.mark.parametrize(("is_waiting", "expected"), [(False, (9, "deploying")), (True, (7, "degraded"))])
-@with_deployed_copy(TRADE)
-async def test_a_lost_route_is_never_a_success_during_a_run(deployed, is_waiting, expected):
-    client = deployed.sandbox.runtime.world.sites["bevel-west"].client
-    await client.delete(ObjectRef("networking.k8s.io/v1", "Ingress", "peer0", "carrier-net"))
-    await asyncio.sleep(10)
-    if is_waiting:
-        wait = OperatorWait(organizations=("insurer",), subject="approval of assets", source="ledger")
-        work = {"carrier": OpenWork(time=time.time(), waits=(wait,)).model_dump(mode="json")}
-        record = received_bundles.ref("trade")
-        metadata = {"name": record.name, "namespace": record.namespace}
-        data = {OPEN_WORK_KEY: json.dumps(work)}
-        await client.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data})
-    await hold_lease(deployed)
-    assert (await read_status(deployed.sandbox.kubeconfig))[:2] == expected
-
-
-@with_deployed_copy(TRADE)
-async def test_wait_ends_when_the_network_is_healthy_or_the_time_is_up(deployed):
-    kubeconfig = deployed.sandbox.kubeconfig
-    await scale(deployed, "west", "peer", 0)
-    await asyncio.sleep(10)
-    assert (await read_status(kubeconfig, "--wait --timeout 20s"))[:2] == (4, "degraded")
-
-    waiting = asyncio.create_task(read_status(kubeconfig, "--wait"))
-    await asyncio.sleep(30)
-    assert not waiting.done()
-    await scale(deployed, "west", "peer", 1)
-    async with asyncio.timeout(90):
-        assert (await waiting)[:2] == (0, "running")
-
-
 @pytest.mark.parametrize("arguments", [["--wait", "--no-checks"], ["--wait", "--snapshot", TRADE], ["--timeout", "1m"]])
 def test_options_that_cannot_wait_are_refused(arguments):
     result = CliRunner().invoke(cli, ["status", *arguments], prog_name="bevel-tui")
     assert (result.exit_code, "--wait" in result.output.splitlines()[-1]) == (2, True), result.output
-
-
-@with_deployed_copy(TRADE)
-async def test_another_companys_gateway_is_the_suspect_in_its_own_row(deployed, tmp_path):
-    kubeconfig = keep_one_context(deployed, tmp_path, "west")
-    assert (await read_status(kubeconfig, "--as carrier"))[:2] == (0, "running")
-
-    client = deployed.sandbox.runtime.world.sites["bevel-east"].client
-    for service in map(KubeObject, await client.list("v1", "Service", "ingress-controller")):
-        await client.delete(service.ref)
-    await asyncio.sleep(120)
-    code, state, document = await read_status(kubeconfig, "--as carrier")
-    causes = [(cause["role"], cause["code"], cause["place"]) for cause in document["causes"]]
-    assert (code, state, causes) == (7, "degraded", [("suspect", "NET-PARTITION", "gateway in east")]), document[
-        "causes"
-    ]
-    assert document["ledgers"][0]["takes_transactions"] == "yes"

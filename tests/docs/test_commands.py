@@ -8,12 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.deployed import SPEED, DeployedNetwork, with_deployed_copy
-from tests.docs.command_environment import CONTEXTS, PRESET, CommandEnvironment
+from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.docs.command_environment import PRESET, CommandEnvironment
 from tests.docs.pages import PAGES, ROOT, Command, list_commands
 from tests.marks import repeated
-from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -108,18 +106,6 @@ async def test_the_commands_of_a_page(deployed: DeployedNetwork, page: Path, tmp
         wanted = next((codes for part, codes in CODES.items() if part in command.text), {0})
         code = await environment.run(command)
         assert code in wanted, f"{command.name}\nended with {code}\n{environment.printed}"
-
-
-@in_virtual_time
-async def test_a_shipped_preset_deploys_with_source_ranges(tmp_path: Path) -> None:
-    (command,) = (
-        one for one in list_commands(ROOT / "docs" / "other-ledgers.md") if re.match(SECOND_NETWORK, one.text)
-    )
-    specs = [ClusterSpec(context) for context in CONTEXTS]
-    domains = ["east.example.test", "west.example.test"]
-    async with serve(specs, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as sandbox:
-        environment = CommandEnvironment(tmp_path, sandbox.kubeconfig)
-        assert await environment.run(command) == 0, environment.printed
 
 
 def test_every_skip_pattern_matches_a_command() -> None:

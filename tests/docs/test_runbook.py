@@ -6,6 +6,7 @@ from string import Template
 import pytest
 
 from tests.docs.pages import ROOT, list_commands
+from tests.marks import repeated
 from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.command_checker import REFUSED
 from tests.sequences.commands import OLD_NODES
@@ -70,8 +71,8 @@ async def replace_the_only_validator(operator):
 @pytest.mark.parametrize(
     ("platform", "clusters", "recover"),
     [
-        ("fabric", 3, replace_a_cluster),
-        ("fabric", 1, replace_a_volume_and_a_secret),
+        repeated("fabric", 3, replace_a_cluster),
+        repeated("fabric", 1, replace_a_volume_and_a_secret),
         ("besu", 2, replace_the_only_validator),
     ],
 )

@@ -12,6 +12,7 @@ from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.faults.besu_scenarios import change_network, delete_namespaces, deploy, read_blocks
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
+from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
@@ -39,14 +40,15 @@ async def interrupt_after_nodes(testbed: FaultTestbed, network: Any, count: int)
 
 
 @pytest.mark.parametrize("testbed", [CONSORTIUM], indirect=True, ids=["consortium"])
-async def test_no_interruption_splits_the_chain(testbed: FaultTestbed) -> None:
+@pytest.mark.parametrize("restart_counts", [(2,), repeated((1, 2, 3, 4))], ids=["half", "each"])
+async def test_no_interruption_splits_the_chain(testbed: FaultTestbed, restart_counts: tuple[int, ...]) -> None:
     await deploy(
         testbed, change_network(testbed.network, (2, 0), (2, 0), evm_version="london", block_period=3), check=False
     )
     (first_block,) = {block for _, block in read_blocks(testbed, "east", "west").values()}
     backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
     wanted = change_network(testbed.network, (2, 0), (2, 0), evm_version="osaka", block_period=2)
-    for count in (1, 2, 3, 4):
+    for count in restart_counts:
         await interrupt_after_nodes(testbed, wanted, count)
         testbed.ledger.skip_to(int(time.time()) + 3600)
         assert list_periods(testbed) in ([None] * 4, [2] * 4)

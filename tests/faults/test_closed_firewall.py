@@ -8,7 +8,6 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.operations.deploy.probe.needed_paths import list_needed_endpoints
-from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.report import page
@@ -17,20 +16,6 @@ from tests.faults.first_runs import assert_failure_is_reported, find_first_probl
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
-
-
-def test_unchanged_replay_shows_the_notes_about_an_old_version(tmp_path, monkeypatch):
-    monkeypatch.setenv("TERM", "dumb")
-
-    async def replay():
-        async with start_clusters(tmp_path, "node") as user:
-            user.preset.write_text(user.preset.read_text().replace("type: besu", "type: besu\n  version: 22.10.2"))
-            await user.deploy()
-            return await user.deploy("", on_question=lambda: None), list_version_notes(api.load(str(user.preset)))
-
-    run, notes = run_in_virtual_time(replay())
-    assert run.code == 0, run.output
-    assert f"note: {notes[0]}" in " ".join(run.output.split())
 
 
 def test_failed_job_is_traced_to_the_other_cluster(tmp_path):

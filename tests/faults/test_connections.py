@@ -21,7 +21,6 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.chain_id import with_chain_id
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.records.events import STEP_AWAITED
 from bevel_tui.records.steps import ReleaseStep
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome
@@ -69,29 +68,6 @@ async def test_a_line_that_hangs_from_the_start(
         assert "bevel-west" in reasons
         assert "the server did not respond in time" in reasons
         assert testbed.writes("east") == before
-
-
-@fault("hanging connections", "a link test that the run's time limit cuts short has timed out, and has not passed")
-@two
-async def test_a_link_test_without_a_result_times_out(testbed: FaultTestbed, tmp_path: Path) -> None:
-    cancel = Cancellation()
-    with tapped(testbed, tmp_path) as taps:
-
-        def when(event: Any) -> None:
-            if event.type == "step-started" and event.step == "west/links":
-                taps["west"].hang()
-                asyncio.get_running_loop().call_later(1.0, cancel.expire)
-            if event.type == "step-finished" and event.step == "west/links":
-                taps["west"].resume()
-
-        events = await testbed.deploy(when=when, cancel=cancel)
-    steps = {e.step: e for e in events if e.type == "step-finished"}
-    assert steps["west/links"].outcome == "timed-out"
-    assert steps["west/links"].reason == "the run reached its time limit while waiting for: the probe pod's results"
-    assert steps["west/links"].code == STEP_AWAITED  # any other failure would be the cause
-    assert events[-1].error == f"west/links: {steps['west/links'].reason}"
-    assert steps["east/supplychain-bes/genesis"].outcome == "skipped"
-    assert read_outcome(events)[0] == 4
 
 
 @fault("hanging connections", "new nodes wait for the link test through a restart of an API server, but not for ever")

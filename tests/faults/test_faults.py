@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+from collections.abc import Awaitable
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,6 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import new_key
 from tests.faults.besu_scenarios import change_network
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome, true_every
-from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -86,30 +86,6 @@ async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTes
 
 
 # ---------------------------------------------------------------- what breaks is told, and the next start finishes
-
-
-@pytest.mark.parametrize("resource", ["secrets", repeated("configmaps")])
-@one_node
-async def test_next_run_repairs_a_hook_that_met_an_outage(testbed: FaultTestbed, resource: str) -> None:
-    """Bevel's hook Jobs do not repeat a request, and fail at their first restart (backoffLimit: 1)."""
-    server = testbed.servers["east"]
-    testbed.network = change_network(testbed.network, (1, 1))
-
-    def refuse_scripts(request: Any) -> Any:
-        is_ours = request.headers.get("Authorization") == f"Bearer {server.admin.token}"
-        if is_ours or request.method != "POST" or not request.path.endswith(resource):
-            return None
-        return make_error_response(503, "ServiceUnavailable", "the server is restarting")
-
-    def when(event: Any) -> None:
-        if event.type == "step-started" and event.release == "member-alpha-1":
-            server.faults.append(refuse_scripts)
-
-    code, reasons = read_outcome(await testbed.deploy(when=when))
-    assert (code, "-pre-install-hook" in reasons) == (1, True), reasons
-    server.faults.remove(refuse_scripts)
-    code, reasons = read_outcome(await testbed.deploy())
-    assert code == 0, reasons
 
 
 @one_node
@@ -260,3 +236,42 @@ async def test_a_namespace_that_is_stuck_terminating_is_named(testbed: FaultTest
     assert code == 1
     assert "Namespace supplychain-bes is being deleted" in reasons
     assert "example.test/never" in reasons
+
+
+@fault(
+    "API server restart",
+    "requests and watches are repeated; a Helm operation that met the closed port is looked at and done again: the run succeeds",
+)
+@one_node
+async def test_an_api_server_that_restarts(testbed: FaultTestbed) -> None:
+    server = testbed.servers["east"]
+
+    async def restart() -> None:
+        await server.stop()
+        await asyncio.sleep(1.0)
+        await server.start()
+
+    def when(event: Any) -> Awaitable[None] | None:
+        return restart() if event.type == "release-applied" and event.release == "validator-1" else None
+
+    code, reasons = read_outcome(await testbed.deploy(when=when))
+    assert code == 0, reasons
+
+
+@fault("full etcd", "the refusal is quoted; once there is room the next start finishes")
+@one_node
+async def test_next_run_completes_after_etcd_had_no_space(testbed: FaultTestbed) -> None:
+    full = True
+
+    def refuse(request: Any) -> Any:
+        wanted = full and request.method in {"POST", "PUT", "PATCH"} and "statefulsets" in request.path
+        return (
+            make_error_response(500, "InternalError", "etcdserver: mvcc: database space exceeded") if wanted else None
+        )
+
+    testbed.intercept("east", refuse)
+    code, reasons = read_outcome(await testbed.deploy())
+    assert code == 1
+    assert "database space exceeded" in reasons
+    full = False
+    assert read_outcome(await testbed.deploy())[0] == 0

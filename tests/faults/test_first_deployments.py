@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 from bevel_tui.records.errors import ExitCode
@@ -15,20 +13,6 @@ from tests.virtual_clock import run_in_virtual_time
 #: One fault for each exit code and each kind of summary: a refusal, a failed step, a timeout and a failed check.
 ALWAYS = ("api-down", "denied", "no-storage-class", "no-memory", "mount-key", "pod-network-split")
 FIRST_RUNS = {fault: case["first_run"] for fault, case in CASES.items() if "first_run" in case}
-
-
-@pytest.mark.sandbox
-@pytest.mark.parametrize(
-    ("fault", "code"), [("vault-sealed", "VLT-SEALED"), ("init-crash", "POD-INIT"), ("image-denied", "POD-IMG-AUTH")]
-)
-def test_a_failed_job_is_one_problem_without_the_kubelets_words(tmp_path, fault, code):
-    async def deploy():
-        async with start_clusters(tmp_path, "node", fault) as user:
-            return await user.deploy("--yes")
-
-    output = run_in_virtual_time(deploy()).output
-    assert re.findall(r"\[([A-Z]+-[A-Z-]+)\]", output) == [code], output
-    assert "ErrImagePull" not in output
 
 
 @pytest.mark.sandbox

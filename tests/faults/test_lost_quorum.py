@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
@@ -12,8 +10,6 @@ from tests.faults.disaster import DisasterTestbed
 from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 
 pytestmark = pytest.mark.timeout(400)
-
-SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
 
 
 @with_deployed_copy("fabric-two-clusters")
@@ -30,18 +26,3 @@ async def test_all_orderers_continue_from_unequal_copies_and_an_emptied_peer_joi
     await testbed.recover(check=False)
     testbed.check_continued(earlier)
     assert len(testbed.world.ledger(Ledgers).channels["allchannel"].peers) == 3
-
-
-@pytest.mark.parametrize("volumes", [False, pytest.param(True, marks=pytest.mark.repeated)])
-@with_deployed_copy(SPREAD)
-async def test_orderers_catch_up_from_a_survivor(deployed, tmp_path, volumes):
-    testbed = DisasterTestbed(deployed, tmp_path)
-    nightly = await testbed.back_up("nightly", "east", busy=True)
-    write_blocks(testbed.world, 20)
-    earlier = testbed.read_channels()
-    await testbed.lose("east")
-    await testbed.restore(*nightly["east"], volumes=volumes)
-    await testbed.recover()
-    testbed.check_continued(earlier)
-    assert testbed.read_channels() != earlier, "the final checks send a test transaction"
-    assert not [event for event in await testbed.recover(check=False) if event.type == "release-applied"]

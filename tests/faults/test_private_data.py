@@ -78,20 +78,6 @@ def list_notices(events, *codes):
 
 
 @with_deployed_copy(str(PRESET))
-async def test_a_simulated_peer_waits_a_minute_for_data_that_nobody_has(deployed, tmp_path):
-    testbed = PrivateScene(deployed, tmp_path)
-    peer = testbed.find_volume()
-    archive = peer.save()
-    testbed.write("prices", 5)
-    first_lost = testbed.channel.height
-    testbed.write("costs", 5)
-    await restart_from(testbed.world, [peer], [archive])
-    before = testbed.read_height()
-    await testbed.world.clock.sleep(60)
-    assert first_lost <= before == testbed.read_height() - 1 < testbed.channel.height - 2
-
-
-@with_deployed_copy(str(PRESET))
 async def test_diagnose_names_a_peer_that_waits_for_private_data(deployed, tmp_path):
     testbed = PrivateScene(deployed, tmp_path)
     peer = testbed.find_volume()

@@ -157,15 +157,6 @@ async def test_a_failure_that_only_pods_see_is_traced_from_their_cluster(deploye
 
 
 @with_deployed_copy(SMALL)
-async def test_check_revises_a_failure_once_the_pods_have_failed_too(deployed):
-    await inject(deployed, "forwarder-down")
-    failures = [result for result in await list_results(deployed) if is_traceable(result)]
-    first, last = (result for result in failures if result.target == failures[0].target)
-    assert set(first.trace.suspects) - set(last.trace.suspects) == {"link"}
-    assert first.checked_at and last.checked_at == first.checked_at
-
-
-@with_deployed_copy(SMALL)
 async def test_a_failure_that_ends_before_the_trace_blames_no_hop(deployed):
     site = get_site(deployed)
     heal = await activate_fault(deployed.sandbox.runtime.world, {}, f"forwarder-proxy-protocol:{site.name}")

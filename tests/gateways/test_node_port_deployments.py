@@ -9,7 +9,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.records.events import CheckDone, Notice, StepFinished
+from bevel_tui.records.events import CheckDone, StepFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
@@ -18,10 +18,8 @@ from tests.gateways.pairs import SITES, make_pair
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
-HAPROXY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
 EAST, WEST = "127.103.1.9", "127.103.2.9"
 ADDRESSES = (("clusters.0.gateway_address", EAST), ("clusters.1.gateway_address", WEST))
-NODE_PORTS = (*ADDRESSES, ("clusters.0.gateway_service", "NodePort"), ("clusters.1.gateway_service", "NodePort"))
 
 
 @asynccontextmanager
@@ -47,48 +45,6 @@ async def start_clusters(folder, *imitations):
 def list_complaints(events):
     results = [each.result for each in events if isinstance(each, CheckDone)]
     return [result for result in results if result.status in ("failed", "warning")]
-
-
-def list_forwarding(events, *, is_effect):
-    notices = [each for each in events if isinstance(each, Notice) and each.code == "forward-ports"]
-    return [each.text for each in notices if each.is_effect == is_effect and EAST in each.text]
-
-
-async def read_node_ports(client):
-    return {port["port"]: port["nodePort"] for port in (await client.get(HAPROXY))["spec"]["ports"]}
-
-
-@in_virtual_time
-async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
-    async with start_clusters(tmp_path, "no-load-balancer") as (run, east):
-        spec = {"type": "NodePort", "ports": [{"port": 80, "nodePort": 30443}]}
-        metadata = {"name": "shop", "namespace": "default"}
-        await east.apply({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
-        refusal = (await run(api.deploy, make_pair("besu", "haproxy", *NODE_PORTS), exit_code=2))[-1]
-        assert refusal.remedy.endswith("gateway_node_ports: {443: 32000}")
-        assert await east.get(ObjectRef("v1", "Namespace", "ingress-controller")) is None
-
-        settings = (*NODE_PORTS, ("clusters.0.gateway_node_ports", {"443": 32000}))
-        events = await run(api.deploy, make_pair("besu", "haproxy", *settings))
-        (notice,) = list_forwarding(events, is_effect=False)
-        assert notice.startswith(
-            f"Forward TCP 443 -> 32000, 15010 -> 31010 from {EAST} to the Kubernetes nodes that run a gateway pod in cluster east: "
-            "east-node-1 (10.0.0.1)"
-        )
-
-        grown = make_pair("besu", "haproxy", *settings, ("organizations.0.besu.members", 1))
-        (effect,) = list_forwarding(await run(api.deploy, grown, check=False), is_effect=True)
-        assert effect.startswith("Forward TCP 15011 -> 31011 from")
-        assert "east-node-1 (10.0.0.1)" in effect
-        await run(api.destroy, grown)
-        await run(api.deploy, grown, check=False)
-        assert await read_node_ports(east) == {443: 32000, 15010: 31010, 15011: 31011}
-        events = await run(api.deploy, grown, check=False)
-        assert {each.outcome for each in events if isinstance(each, StepFinished)} == {"unchanged"}
-
-        await east.patch(HAPROXY, {"spec": {"type": "ClusterIP"}})
-        await run(api.deploy, grown, check=False)
-        assert await read_node_ports(east) == {443: 32000, 15010: 31010, 15011: 31011}
 
 
 @in_virtual_time

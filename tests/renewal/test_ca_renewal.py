@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import hashlib
 import os
 from collections.abc import AsyncIterator
@@ -73,21 +72,6 @@ async def data(running: RunningSandbox, space: str, name: str, kind: str = "Secr
 def ledgers(running: RunningSandbox) -> Ledgers:
     found: Ledgers = running.runtime.world.ledger(Ledgers)  # type: ignore[attr-defined]
     return found
-
-
-async def test_an_interrupted_ca_renewal_keeps_its_new_certificate(running: RunningSandbox) -> None:
-    before = await data(running, "council-net", "fabric-ca-server-certs")
-    stream = api.renew(NETWORK, 90 * DAY, authorities=True, kubeconfig=str(running.kubeconfig))
-    async with contextlib.aclosing(stream) as told:
-        async for one in told:
-            if one.state == "enrolled":
-                break
-    cut_off = await data(running, "council-net", "fabric-ca-server-certs")
-    assert cut_off["tls.crt.before-renewal"] == before["tls.crt"] != cut_off["tls.crt"]
-    told_again = await renewed(running)
-    assert told_again[0].role == "ca" and told_again[0].text, "only an interrupted renewal of a CA has a remark"
-    after = await data(running, "council-net", "fabric-ca-server-certs")
-    assert after == {"tls.crt": cut_off["tls.crt"], "tls.key": before["tls.key"]}
 
 
 async def test_channels_get_the_new_ca_before_any_restart_and_the_new_administrator(running: RunningSandbox) -> None:

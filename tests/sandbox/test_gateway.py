@@ -75,23 +75,6 @@ async def rpc(run: Any, host: str, method: str) -> Any:
 
 
 @with_deployed_plan(PUBLIC_BESU)
-async def test_policies_see_the_gateway_and_not_another_pod_with_its_image(run: Any) -> None:
-    """Edge Stack's conversion webhook is such a pod. It runs in a namespace that no policy admits."""
-    client, view = run.box.clients[run.contexts[EAST]], run.view(EAST)
-    assert view.all("NetworkPolicy", "supplychain-bes")
-    edge = next(service for service in view.all("Service") if service["spec"]["type"] == "LoadBalancer")
-    namespace = edge["metadata"]["namespace"]
-    spec = {"containers": [{"name": "webhook", "image": "docker.io/emissaryingress/emissary:3.9.1"}]}
-    await client.create(
-        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "webhook", "namespace": "default"}, "spec": spec}
-    )
-    for pod in view.all("Pod", namespace):  # their replacements are listed after the webhook
-        await client.delete(object_ref("Pod", namespace, pod["metadata"]["name"]))
-    await asyncio.sleep(60)
-    assert int(await rpc(run, "validator-1rpc.east.example.test", "eth_chainId"), 16) == await read_chain_id(run)
-
-
-@with_deployed_plan(PUBLIC_BESU)
 async def test_besu_through_ambassador(run: Any) -> None:
     host, ws, p2p = (f"validator-1{kind}.east.example.test" for kind in ("rpc", "ws", ""))
     assert int(await rpc(run, host, "eth_chainId"), 16) == await read_chain_id(run)

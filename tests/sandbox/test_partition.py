@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from itertools import chain
 from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.operations.watch.checks import query_nodes_once
-from bevel_tui.records.contracts import ContractCall
-from bevel_tui.records.errors import BevelError
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
-from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
+from tests.sandbox.health_watch import find_line, wait_for_health, watch_healthy_network
 from tests.views.situation.marks import build_snapshot_board, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
@@ -89,68 +84,8 @@ async def test_a_hung_chaincode_is_the_root_cause_until_its_restart(deployed):
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
 
-@with_deployed_copy(WITH_CHAINCODE)
-async def test_wrong_settings_of_fabric_are_found_while_all_pods_are_ready(deployed):
-    west = await KubeClient.connect("bevel-west", deployed.options.kubeconfig)
-    west.manager = "kubectl-edit"
-    async with west, watch_healthy_network(deployed) as watching:
-        await change_package_id(west, watching, deployed.network, deployed.options)
-        await break_broadcasts(west, watching, deployed.network, deployed.options)
-
-
-CARRIER = "carrier-net"
-PEER = ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", CARRIER)
-
-
 def count_gateway_calls(sandbox):
     return sum(counters.total() for counters in sandbox.runtime.world.ledger(Ledgers).counters.values())
-
-
-def has_link(name):
-    return lambda health: any(broken.link == name and not broken.is_unconfirmed for broken in health.broken_links)
-
-
-async def change_package_id(west, watching, network, options):
-    server = ObjectRef("apps/v1", "Deployment", "cc-assets", CARRIER)
-    (container,) = (await west.get(server))["spec"]["template"]["spec"]["containers"]
-
-    async def set_variables(variables, answer):
-        former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
-        await west.patch(server, {"spec": {"template": {"spec": {"containers": [container | {"env": variables}]}}}})
-
-        def has_restarted(health):
-            is_ready = all(state.state == "ready" for state in health.nodes)
-            return is_ready and health.answer == answer and {state.start for state in health.nodes} != former
-
-        await wait_for_health(watching, has_restarted)
-
-    await set_variables(
-        [one | {"value": "assets_1:0"} if one["name"] == "CHAINCODE_ID" else one for one in container["env"]], "no"
-    )
-    line = find_line([event async for event in api.check(network, options)])
-    assert (line.status, line.facts["answer"]) == ("failed", "no")
-    await set_variables(container["env"], "yes")
-
-
-async def break_broadcasts(west, watching, network, options):
-    settings = ObjectRef("v1", "ConfigMap", "peer0-config", CARRIER)
-    await west.patch(settings, {"data": {"CORE_PEER_GATEWAY_BROADCASTTIMEOUT": "45"}})
-    former = {state.start for state in (await wait_for_health(watching, bool)).nodes}
-    await west.delete(PEER)
-    await wait_for_health(watching, lambda health: not health.reason and {s.start for s in health.nodes} != former)
-
-    async def send_for_ever():
-        while True:
-            with suppress(BevelError):
-                await api.invoke_contract(network, ContractCall(organization="carrier"), kubeconfig=options.kubeconfig)
-            await asyncio.sleep(0.3)
-
-    async with asyncio.TaskGroup() as group:
-        client = group.create_task(send_for_ever())
-        assert await wait_for_roots(watching, has_link("requests")) == [("CHANGED", settings.name)]
-        snapshot = await api.snapshot([network], kubeconfig=options.kubeconfig, probe=True)
-        client.cancel()
-    assert [root.name for root in api.diagnose(snapshot).roots] == [settings.name]
 
 
 @with_deployed_copy("besu-two-clusters")

@@ -26,15 +26,8 @@ from tests.virtual_clock import run_in_virtual_time
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 
 PRESETS = sorted(path.stem for path in (Path(__file__).parents[2] / "presets").glob("*.yaml"))
-#: one for each ledger, which is deployed over real sockets and TLS
-ALWAYS_DEPLOYED = (
-    "besu-haproxy",
-    "corda-two-clusters",
-    "fabric-two-clusters",
-    "indy-two-clusters",
-    "quorum-two-clusters",
-    "substrate-two-clusters",
-)
+#: deployed over real sockets and TLS; `test_other_ledger_verdicts.py` deploys the remaining ledgers by default
+ALWAYS_DEPLOYED = ("besu-haproxy", "corda-two-clusters")
 #: seconds between two looks while something happens, and afterwards; how long it is looked on afterwards
 BUSY, QUIET, AFTER = 0.5, 10.0, 240.0
 #: what `bevel-tui check` says in its line about the whole ledger

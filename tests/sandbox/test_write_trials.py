@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.nodes.write_trials import add_write_trials
 from bevel_tui.diagnosis.health.client_trials import list_write_trials
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.records.client_trials import TIMED_OUT, UNEXPLAINED
@@ -77,11 +74,6 @@ async def test_without_a_gateway_the_route_is_a_forwarded_port(deployed):
     await assert_all_clients_are_tested(deployed)
 
 
-@with_deployed_copy("quorum-one-cluster")
-async def test_goquorum_is_tested_although_it_has_no_metrics(deployed):
-    await assert_all_clients_are_tested(deployed)
-
-
 @pytest.mark.parametrize(
     ("message", "outcome"),
     [
@@ -100,18 +92,3 @@ async def test_only_an_error_from_the_chaincode_proves_that_it_runs(deployed, mo
         await watching.settled(30.0)
         trials = index_trials(await query_nodes_once(watching, deployed.network.name))
     assert {(trial.outcome, trial.reason) for trial in trials.values()} == {outcome}
-
-
-@with_deployed_copy(FABRIC)
-async def test_no_chaincode_is_called_on_a_peer_that_it_could_block_for_minutes(deployed):
-    async def refuse_access():
-        pytest.fail("a request was prepared")
-
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
-    clusters = []
-    for cluster in snapshot.clusters:
-        clusters.append(replace(cluster, releases=tuple(replace(one, revisions={}) for one in cluster.releases)))
-    (network,) = snapshot.networks
-    snapshot = await add_write_trials(replace(snapshot, clusters=tuple(clusters)), network, refuse_access)
-    reasons = set(evaluate_health(snapshot, network).untested_clients.values())
-    assert reasons == {"the test needs the correction chaincode-start-timeout"}

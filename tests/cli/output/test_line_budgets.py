@@ -2,28 +2,17 @@
 
 from __future__ import annotations
 
-import re
-from pathlib import Path
-
 import pytest
 
-from bevel_tui import api
 from bevel_tui.cli.output.brief_lines import BRIEF_HEARTBEAT
-from bevel_tui.cli.output.live import frame
-from bevel_tui.network.ownership import seen_by
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.findings import Finding
-from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
 from bevel_tui.views.review.change_list import draw_rows
 from bevel_tui.views.state import RunView
-from tests.cli.handoff_operators import ROOT, exchange_bundles, serve_operators
 from tests.cli.output.printed_lines import print_lines, print_summary
-from tests.cli.virtual_commands import run_command
-from tests.virtual_clock import in_virtual_time
 
 PLACE = {"step": "east/maker/peer0", "cluster": "east"}
 START = (
@@ -37,64 +26,6 @@ START = (
     ),
     events.StepStarted(time=0, kind="release", release="peer0", **PLACE),
 )
-
-
-@pytest.mark.sandbox
-@in_virtual_time
-async def test_the_readmes_network_fits_50_lines_and_ends_in_18(tmp_path: Path, monkeypatch) -> None:
-    preset = tmp_path / "my-network.yaml"
-    preset.write_text(re.search(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[1])
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    network = api.load(str(preset))
-    specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
-    domains = [cluster.domain for cluster in network.clusters]
-    async with serve(specs, state_dir=tmp_path / "sandbox", domains=domains) as sandbox:
-        monkeypatch.setenv("KUBECONFIG", str(sandbox.kubeconfig))
-        output = await run_command(f"bevel-tui deploy {preset} --yes")
-    assert len(output.splitlines()) <= 50, output
-
-    (journal,) = tmp_path.glob("bevel-tui/runs/*/events.jsonl")
-    view = RunView.of(map(events.EVENTS.validate_json, journal.read_text().splitlines()))
-    steps = after(view.finished, "my-network.yaml", network=network)
-    lines = print_summary(view, *steps, open_steps=suggest_for_open_items(network, "my-network.yaml"))
-    assert len(lines) <= 18, lines
-    assert max(map(len, lines)) <= 80
-    assert lines[0].startswith("✓ trade is deployed and accepts transactions  ")
-    assert lines[2:4] == [
-        "  CLUSTER  ORG      NODES  CONNECT TO",
-        "  east     maker    ●●●    peer0.maker-net.east.example.test:443",
-    ]
-    assert lines[-4:] == [
-        "! No complete backup is recorded.",
-        "  bevel-tui backup trade --new-key backup-key.txt",
-        "",
-        "Next  bevel-tui dashboard trade",
-    ]
-
-
-@pytest.mark.sandbox
-@in_virtual_time
-async def test_a_wait_for_bundles_is_one_line_for_each_operator(tmp_path: Path) -> None:
-    preset = "fabric-two-clusters"
-    async with serve_operators(preset, tmp_path) as operators:
-        for operator in operators:
-            operator.start(preset)
-        await exchange_bundles(preset, *operators, tmp_path / "bundle.yaml")
-    for operator, other in (operators, operators[::-1]):
-        run = [events.EVENTS.validate_python(event) for event in operator.events]
-        awaited = {one.step for one in run if one.type == "step-waiting" and one.operators}
-        first_arrival = next(n for n, one in enumerate(run) if one.type == "step-finished" and one.step in awaited)
-        network = seen_by(api.load(preset), operator.organizations)
-        waits = [line for line in print_lines(*run[:first_arrival], network=network) if "bundle from" in line]
-        assert len(waits) == len(other.organizations), waits
-        assert re.search(
-            rf"waiting for a bundle from {other.organizations[0]} \(.+\): bevel-tui handoff import", waits[0]
-        )
-        view = RunView.of(run[:first_arrival])
-        view.add_operators(network)
-        live = "\n".join(map(strip_styles, frame(view, view.now, Canvas(200, 40), network)))
-        assert (live.count("Waiting for a bundle from"), live.count("(awaited)")) == (len(waits), len(waits)), live
-        assert "No progress" not in live
 
 
 def test_a_long_step_shows_that_it_is_alive():

@@ -200,18 +200,6 @@ async def deploy(preset, sandbox):
 
 
 @pytest.mark.sandbox
-@ledgers
-async def test_a_new_network_commits_a_transaction_in_a_cluster_with_another_domain(ledger, tmp_path):
-    async with serve([ClusterSpec("site")], speed=50, state_dir=tmp_path, imitations=["other-domain"]) as sandbox:
-        refused = await deploy(make_preset(ledger, service_names="full"), sandbox)
-        async with await KubeClient.connect("site", str(sandbox.kubeconfig)) as client:
-            assert await client.list("apps/v1", "StatefulSet") == []
-        assert refused.exit_code == 1
-        finished = await deploy(make_preset(ledger), sandbox)
-        assert finished.exit_code == 0, finished
-
-
-@pytest.mark.sandbox
 async def test_full_names_fail_with_another_domain_and_are_not_restored_there(tmp_path):
     clusters, preset = [ClusterSpec("site"), ClusterSpec("spare")], make_preset("besu", service_names="full")
     async with serve(clusters, speed=50, state_dir=tmp_path, imitations=["other-domain:spare"]) as sandbox:

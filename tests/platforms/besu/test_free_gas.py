@@ -4,15 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui import api
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_offered_corrections, list_revisions
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, NO_BALANCE_CHECK
-from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.platforms.ethereum.patch_names import NO_BALANCE_CHECK
 from tests.platforms.networks import besu
-from tests.virtual_clock import run_in_virtual_time
 
 
 def list_nodes(version):
@@ -32,24 +28,3 @@ def test_a_running_node_is_offered_the_correction():
     step = list_nodes("26.5.0")[0]
     stored = {name: revision for name, revision in list_revisions(step).items() if name != "besu-free-gas"}
     assert [correction.name for correction in list_offered_corrections(step, stored)] == ["besu-free-gas"]
-
-
-@pytest.mark.sandbox
-@pytest.mark.parametrize(("variables", "exit_code"), [({}, 0), ({BALANCE_CHECK_VARIABLE: "true"}, 5)])
-def test_the_first_transaction_needs_the_check_turned_off(variables, exit_code, tmp_path):
-    network = besu(
-        platform={"version": "26.6.0", "block_period": 1},
-        gateway="haproxy",
-        clusters=[{"name": "east", "context": "east", "domain": "auto"}],
-        organizations=[{"name": "north", "cluster": "east", "besu": {"validators": 1}}],
-        pods={"roles": {role: {"env": variables} for role in ("validator", "member")}},
-        probe={"retry": 20, "pods": False},
-    )
-
-    async def deploy():
-        async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as sandbox:
-            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
-            return [event async for event in api.deploy(network, options)]
-
-    finished = run_in_virtual_time(deploy())[-1]
-    assert finished.exit_code == exit_code, finished

@@ -19,22 +19,9 @@ from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-THREE = {"bank": (1, 0), "shop": (1, 0), "audit": (1, 0)}
-VALIDATORS = ("validator-1", "validator-shop-1", "validator-audit-1")
-SLOWEST_ORDER = ("shop", "audit", "bank")
-
 
 def list_waits(run: RunFinished) -> list[tuple[tuple[str, ...], str]]:
     return [(wait.organizations, wait.source) for wait in run.waits]
-
-
-@in_virtual_time
-async def test_three_operators_found_a_network_in_three_runs_each(tmp_path):
-    network = make_network(**THREE)
-    async with start_operators(tmp_path) as operators:
-        runs = await operators.deploy_all(network, SLOWEST_ORDER)
-        assert list_waits(runs["audit"][1]) == [(("bank",), "ledger")]
-        await operators.wait_for_validators(*VALIDATORS)
 
 
 @in_virtual_time

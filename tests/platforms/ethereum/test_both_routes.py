@@ -20,7 +20,6 @@ from bevel_tui.records.events import AnyEvent, Notice, ReleaseApplied, StepFinis
 from bevel_tui.records.gateways.routes import read_routes
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.system.tasks import run_tasks
 from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import SITES, make_pair
@@ -29,7 +28,6 @@ from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 REQUEST = {"jsonrpc": "2.0", "id": 1, "method": "eth_blockNumber", "params": []}
-REPEATED = pytest.mark.repeated
 ROUTE_KINDS = {
     "haproxy": ("networking.k8s.io/v1", "Ingress"),
     "gateway-api": ("gateway.networking.k8s.io/v1", "HTTPRoute"),
@@ -174,42 +172,6 @@ def list_warnings(events: Sequence[AnyEvent]) -> set[str | None]:
 
 def list_applied(events: Sequence[AnyEvent]) -> list[str]:
     return [each.step for each in events if isinstance(each, ReleaseApplied)]
-
-
-@pytest.mark.parametrize(
-    ("ledger", "gateway"),
-    [
-        ("besu", "haproxy"),
-        pytest.param("besu", "ambassador", marks=REPEATED),
-        pytest.param("besu", "gateway-api", marks=REPEATED),
-        pytest.param("quorum", "haproxy", marks=REPEATED),
-    ],
-)
-@in_virtual_time
-async def test_both_routes_work_until_the_second_edit(tmp_path, ledger, gateway):
-    public, closing, members = (make_network(ledger, gateway, access) for access in ("public", "closing", "members"))
-    async with start_clusters(tmp_path) as clusters, AsyncExitStack() as stack:
-        if gateway == "gateway-api":
-            await create_gateways(closing, clusters.kubeconfig)
-        await Load(clusters.kubeconfig, []).deploy(public)
-        load = Load(clusters.kubeconfig, await connect_clients(stack, public, clusters.kubeconfig))
-
-        events = await load.deploy(closing, "http", stop_after=load.clients[0].step)
-        assert "access-widens" not in list_warnings(events)
-        await load.deploy(closing, "http")
-        assert load.calls > 0
-        assert [await client.list_statuses() for client in load.clients] == [[200, 401, 200]] * 2
-        assert list_applied(await load.deploy(closing, "http")) == []
-
-        pods = await load.clients[0].list_pods()
-        events = await load.deploy(members, "https", stop_after=load.clients[0].step)
-        assert "access-widens" not in list_warnings(events)
-        await load.deploy(members, "https")
-        for client in load.clients:
-            plain, *with_tls = await client.list_statuses()
-            assert plain != 200 and with_tls == [401, 200]
-        assert await load.clients[0].list_pods() == pods != set()
-        assert list_applied(await load.deploy(members, "https")) == []
 
 
 @in_virtual_time

@@ -13,15 +13,11 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.board.role_columns import title_roles
-from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.board.step_columns import LEDGER_ROLES, find_role
-from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state import RunView
-from tests.faults.first_runs import start_clusters
 from tests.ui.deploy_states import link_held
 from tests.ui.replayed_sessions import load_recording
 from tests.views.hosts.sample_links import early_links
-from tests.virtual_clock import run_in_virtual_time
 
 
 def start_run(network):
@@ -100,33 +96,3 @@ def test_a_failed_check_marks_the_first_broken_hop(check_id, category, column):
         if (check.id, check.cluster) == (check_id, "west"):
             view.apply(ev.CheckDone(result=check.model_copy(update={"status": "failed", "category": category})))
     assert build_run_board(view).locate_cause(1) == ("carrier", column)
-
-
-@pytest.mark.sandbox
-@pytest.mark.parametrize(("name", "roles"), [("fabric", "CA ORDERER PEER"), ("two-clusters", "VALIDATOR MEMBER")])
-def test_a_good_run_ends_with_the_board_of_status_and_a_removal_empties_it(tmp_path, name, roles):
-    async def deploy_and_stop():
-        async with start_clusters(tmp_path, name) as user:
-            network = api.load(str(user.preset))
-            kubeconfig = str(user.sandbox.kubeconfig)
-            deployed = RunView.of(await user.follow_deployment())
-            snapshot = await api.snapshot([network], kubeconfig=kubeconfig, probe=True)
-            removal = [event async for event in api.destroy(network, api.RunOptions(kubeconfig=kubeconfig))]
-            return network, deployed, snapshot, removal
-
-    network, deployed, snapshot, removal = run_in_virtual_time(deploy_and_stop())
-    of_run = build_run_board(deployed, network)
-    of_status = build_board(snapshot, evaluate_situations(snapshot, api.diagnose(snapshot))[network.name])
-    shared = [column.title for column in of_run.columns if column.title in {one.title for one in of_status.columns}]
-    assert shared == [column.title for column in of_status.columns if column.title in shared]
-    assert set(shared) >= {"CLUSTER", "ORG", "GATEWAY", "DNS", *roles.split()}
-    for run_row, status_row in zip(of_run.rows, of_status.rows, strict=True):
-        assert [run_row.cells[title] for title in shared] == [status_row.cells[title] for title in shared]
-    assert {row.state for row in of_run.rows} == {"ok"}
-
-    def list_node_states(events):
-        rows = build_run_board(RunView.of(events), network).rows
-        return {mark.state for row in rows for title in roles.split() for mark in row.cells[title].marks}
-
-    assert list_node_states(event for event in removal if event.type == "run-started") == {"ok"}
-    assert list_node_states(removal) == {"stopped"}

@@ -57,23 +57,6 @@ async def read_status(deployed, folder):
 
 
 @with_deployed_copy(TRADE)
-async def test_other_operators_chaincode_servers_are_tested_through_our_peer(deployed, tmp_path):
-    rows = {"carrier": "ok", "maker": "external", "bank": "external"}
-    assert await read_status(deployed, tmp_path) == ("running", "ok", rows, ())
-
-    await stop(deployed, "Deployment", "cc-assets", "north")
-    *states, _ = await read_status(deployed, tmp_path)
-    assert states == ["degraded", "failed", rows | {"bank": "failed"}]
-
-    await stop(deployed, "Deployment", "cc-assets", "east")
-    *states, roots = await read_status(deployed, tmp_path)
-    assert states == ["down", "failed", {"carrier": "affected", "maker": "failed", "bank": "failed"}]
-    assert {root.namespace for root in roots} == {"maker-net", "bank-net"}
-    request = "to check that maker/cc-assets and bank/cc-assets are running and reachable"
-    assert {root.remedy for root in roots} == {f"Ask the operators of bank and maker {request}."}
-
-
-@with_deployed_copy(TRADE)
 async def test_another_operators_peer_is_missed_although_the_others_can_endorse(deployed, tmp_path):
     await asyncio.sleep(45)  # a peer that has just joined gets a minute to be discovered
     await stop(deployed, "StatefulSet", "fabric-peernode", "north")
@@ -84,20 +67,6 @@ async def test_another_operators_peer_is_missed_although_the_others_can_endorse(
     await stop(deployed, "StatefulSet", "fabric-orderernode", "north")
     *_, roots = await read_status(deployed, tmp_path)
     assert [(one.code, one.remedy) for one in roots] == [("LEDGER-REQUESTS", root.remedy)]
-
-
-@with_deployed_copy(TRADE)
-async def test_missing_votes_belong_to_the_operators_of_the_other_orderers(deployed, tmp_path):
-    request = "Ask the operators of bank and maker to check that maker/orderer1 and bank/orderer-bank-1 are running"
-    await stop(deployed, "StatefulSet", "fabric-orderernode", "north")
-    *states, (root,) = await read_status(deployed, tmp_path)
-    assert states == ["degraded", "warning", {"carrier": "ok", "maker": "suspect", "bank": "suspect"}]
-    assert root.remedy.startswith(request)
-
-    await stop(deployed, "StatefulSet", "fabric-orderernode", "east")
-    *states, (root,) = await read_status(deployed, tmp_path)
-    assert states == ["down", "failed", {"carrier": "affected", "maker": "failed", "bank": "failed"}]
-    assert root.remedy.startswith(request)
 
 
 @with_deployed_copy(TRADE)

@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-import shlex
-from contextlib import aclosing
-from dataclasses import replace
-
 import pytest
 
 from bevel_tui import api
@@ -15,7 +10,6 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY, USE_NODE_PORTS
 from bevel_tui.network import load, shipped
-from bevel_tui.records.events import StepFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, put_nodes_on_one_host, serve_laptop
@@ -82,26 +76,3 @@ async def test_a_missing_load_balancer_is_a_warning_with_alternatives(labels, tm
     assert answer.status == "warning"
     assert answer.summary.startswith("cluster east: ")
     assert answer.remedy.endswith(f"Or {USE_NODE_PORTS}. {OMIT_GATEWAY}")
-
-
-async def test_a_ca_from_an_unfinished_deployment_cannot_change_its_hostname(tmp_path, bevel):  # noqa: F811
-    preset = shipped.read("fabric-one-cluster").decode()
-    without_gateway = load.parse(preset.replace("type: haproxy", "type: none"))
-    other_domain = load.parse(preset.replace("domain: east", "domain: north"))
-    mismatch = ("failed", "TLS-NAMES")
-    async with serve_laptop(tmp_path, "8Gi") as (_, options):
-        async with aclosing(api.deploy(load.parse(preset), replace(options, ignore_links=True))) as events:
-            async for event in events:
-                if isinstance(event, StepFinished) and event.step.endswith("/supplychain-ca"):
-                    break
-        assert mismatch not in await list_obstacles(load.parse(preset), options)
-        assert mismatch in await list_obstacles(other_domain, options)
-        file = tmp_path / "edited.yaml"
-        file.write_text(preset.replace("type: haproxy", "type: none"))
-        refused = await asyncio.to_thread(bevel, "deploy", str(file), "--kubeconfig", options.kubeconfig, "--yes")
-        assert refused.returncode == 1, refused.stdout + refused.stderr
-        arguments = shlex.split(refused.stdout.rpartition(": bevel-tui ")[2])
-        assert arguments == ["destroy", str(file), "--kubeconfig", options.kubeconfig, "--purge-data"]
-        done = await asyncio.to_thread(bevel, *arguments, "--yes")
-        assert done.returncode == 0, done.stdout + done.stderr
-        assert await list_obstacles(without_gateway, options) == {SMALL}

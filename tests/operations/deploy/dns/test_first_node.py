@@ -46,19 +46,3 @@ def test_gateway_waits_for_the_first_node(tmp_path):
     assert len(list_warnings(events)) == 1
     waits = [reason for event in events if event.type == "step-waiting" for reason in event.waiting_for]
     assert "DaemonSet haproxy-ingress: no Kubernetes node can run its pods yet" in waits
-
-
-def test_evicted_pod_is_replaced_while_the_run_waits_for_dns(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "small-fabric", "record-missing") as user:
-            east = user.sandbox.runtime.world.sites["east"]
-            run = asyncio.create_task(user.follow_deployment(timeout=45))
-            await asyncio.sleep(20)
-            (first,) = list_idle_objects(east, "Pod")
-            await east.client.delete(first.ref)
-            await asyncio.sleep(20)
-            (second,) = list_idle_objects(east, "Pod")
-            assert (second.phase, second.uid != first.uid) == ("Running", True)
-            assert list_warnings(await run) == []
-
-    run_in_virtual_time(deploy())

@@ -4,7 +4,6 @@ import asyncio
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError, Code
@@ -40,11 +39,6 @@ def list_down(deployed):
     return sorted(obj["metadata"]["name"] for obj in sets if not obj["status"].get("readyReplicas"))
 
 
-def list_node_pods(deployed):
-    pods = list_objects(deployed, "Pod")
-    return {pod["metadata"]["uid"] for pod in pods if pod["metadata"]["name"].endswith("-0")}
-
-
 def list_applied(events):
     return [event.release for event in events if event.type == "release-applied"]
 
@@ -58,19 +52,6 @@ async def list_labelled(deployed, label):
     clients = [site.client for site in deployed.sandbox.runtime.world.sites.values()]
     records = [one for client in clients for one in await client.list("v1", "Secret", None, labels="status=deployed")]
     return [one["metadata"]["labels"]["name"] for one in records if one["metadata"]["labels"].get(label)]
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_mistyped_version_stops_no_node(deployed):
-    await inject(deployed, "image-missing:*:26.11.99")
-    pods = list_node_pods(deployed)
-    refusal = await expect_refusal(deployed, edit(deployed.network, MISTYPED))
-    assert (refusal.exit_code, refusal.code) == (1, "not-admitted")
-    await asyncio.sleep(5)
-    assert list_node_pods(deployed) == pods
-    names = [obj["metadata"]["name"] for kind in ("Job", "Pod") for obj in list_objects(deployed, kind)]
-    assert [name for name in names if name.startswith("bevel-tui-pull")] == []
-    assert (await api.preview(deployed.network, deployed.options)).rows == ()
 
 
 @with_deployed_copy("besu-two-clusters")

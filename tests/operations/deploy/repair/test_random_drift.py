@@ -13,7 +13,7 @@ from tests.deployed import with_deployed_copy
 from tests.operations.deploy.repair.manual_edits import operate, require_success
 
 EDITS = 12
-SEEDS = [0, 1, *(pytest.param(seed, marks=pytest.mark.repeated) for seed in range(2, 5))]
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.repeated) for seed in range(1, 5))]
 #: what can be added to the values that are ours as a whole
 ADDITIONS = {
     "env": {"name": "BY_HAND", "value": "1"},

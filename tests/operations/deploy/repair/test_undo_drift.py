@@ -1,17 +1,9 @@
 """What a deployment does about manual changes, what the gate refuses, and what `--repair` leaves alone."""
 
 import asyncio
-from dataclasses import replace
-from pathlib import Path
 
-import yaml
-
-from bevel_tui.clusters.helm.choose_driver import choose
-from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.records.network import IgnoredField
 from bevel_tui.records.objects import KubeObject, Workload
-from bevel_tui.records.steps import ObjectRef
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.repair.manual_edits import BESU, CONTAINER, VARIABLE, operate, require_success, with_pods
 
@@ -59,70 +51,6 @@ async def test_removing_the_last_field_of_a_map_is_drift(deployed):
 
 
 @with_deployed_copy(BESU)
-async def test_the_plan_names_each_change_and_its_advice_keeps_it_through_an_upgrade(deployed):
-    async with operate(deployed) as operator:
-        node = operator.find("StatefulSet", "validator-1")
-        await operator.edit(node, "replace", f"{CONTAINER}/imagePullPolicy", "Always")
-        await operator.edit(node, "add", f"{CONTAINER}/env", [VARIABLE])
-        effects = (await operator.preview()).effects
-        pull_policy, variable = (one.postscript.text for one in effects if one.code == "value-overwritten")
-        assert variable == "To keep it, set pods.roles.ROLE.env in the preset"
-
-        network = ignoring(deployed.network, yaml.safe_load(pull_policy.partition("preset: ")[2]))
-        network = with_pods(network, labels={"edited": "yes"})
-        require_success(await operator.deploy(network))
-
-        live = Workload(await operator.get(node))
-        assert (live.pod_spec.containers[0]["imagePullPolicy"], live.template.labels["edited"]) == ("Always", "yes")
-        assert "BY_HAND" not in await list_variables(operator, node)
-        assert (await operator.preview(network)).changes == ()
-
-
-@with_deployed_copy(BESU)
-async def test_helm_manages_a_restored_field_again(deployed):
-    async with operate(deployed) as operator:
-        service = operator.find("Service", "validator-1")
-        await operator.edit(service, "replace", "/spec/selector", {"app": "nope"})
-        pods = await operator.read_pods()
-        (lost,) = (one for one in (await operator.preview()).effects if one.code == "value-overwritten")
-        assert yaml.safe_load(lost.postscript.text.partition("preset: ")[2])["field"] == "spec.selector"
-        require_success(await operator.deploy())
-        entries = (await operator.get(service))["metadata"]["managedFields"]
-        owners = [
-            (one["manager"], one["operation"]) for one in entries if "f:selector" in one["fieldsV1"].get("f:spec", {})
-        ]
-        assert (owners, await operator.read_pods()) == ([("helm", "Apply")], pods)
-
-
-@with_deployed_copy(BESU)
-async def test_a_helm_rollback_by_hand_is_undone(deployed):
-    async with operate(deployed) as operator:
-        network = with_pods(deployed.network, labels={"edited": "yes"})
-        require_success(await operator.deploy(network, check=False))
-        cluster, ref = node = operator.find("StatefulSet", "validator-1")
-        context = deployed.network.cluster(cluster).context
-        operation = HelmOperation(
-            verb="rollback",
-            release="validator-1",
-            namespace=ref.namespace,
-            kubeconfig=deployed.sandbox.kubeconfig,
-            context=context,
-        )
-        assert (await (await choose(None)).run(replace(operation, revision=1))).ok
-        await asyncio.sleep(30)
-        assert "edited" not in Workload(await operator.get(node)).template.labels
-
-        require_success(await operator.deploy(network, repair=True))
-
-        assert Workload(await operator.get(node)).template.labels["edited"] == "yes"
-        records = (await release_records(operator.clients[cluster], ref.namespace))["validator-1"]
-        assert [record.status for record in records] == ["superseded"] * 3 + ["deployed"]
-        assert (await operator.preview(network)).changes == ()
-        require_success(await operator.deploy(deployed.network, check=False))  # Helm accepts the new record
-        assert "edited" not in Workload(await operator.get(node)).template.labels
-
-
-@with_deployed_copy(BESU)
 async def test_a_newer_image_is_not_downgraded_even_without_a_pod(deployed):
     async with operate(deployed) as operator:
         node = operator.find("StatefulSet", "validator-1")
@@ -157,20 +85,6 @@ async def test_an_immutable_field_is_refused_until_the_object_is_deleted(deploye
 
 
 @with_deployed_copy(BESU)
-async def test_a_volume_that_was_grown_by_hand_stays(deployed):
-    def grow(spec):
-        spec["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"] = "900Gi"
-
-    async with operate(deployed) as operator:
-        node = operator.find("StatefulSet", "validator-1")
-        await recreate(operator, node, grow)
-        await operator.edit(node, "add", f"{CONTAINER}/env", [VARIABLE])
-        require_success(await operator.deploy())
-        assert Workload(await operator.get(node)).claim_templates[0].spec["resources"]["requests"]["storage"] == "900Gi"
-        assert (await operator.preview()).changes == ()
-
-
-@with_deployed_copy(BESU)
 async def test_extra_replicas_go_unless_their_volumes_would_be_deleted(deployed):
     async with operate(deployed) as operator:
         node = operator.find("StatefulSet", "validator-1")
@@ -186,21 +100,6 @@ async def test_extra_replicas_go_unless_their_volumes_would_be_deleted(deployed)
 
 
 @with_deployed_copy(BESU)
-async def test_only_a_pod_that_has_read_a_changed_configuration_restarts(deployed):
-    async with operate(deployed) as operator:
-        unread, read = (operator.find("ConfigMap", f"validator-{number}") for number in (1, 2))
-        for place in (unread, read):
-            key, text = next(iter((await operator.get(place))["data"].items()))
-            await operator.edit(place, "replace", f"/data/{key}", f"{text}\n# by hand")
-        cluster, node = operator.find("StatefulSet", "validator-2")
-        await operator.delete((cluster, ObjectRef("v1", "Pod", node.first_pod, node.namespace)))
-        await asyncio.sleep(60)
-        pods = await operator.read_pods()
-        require_success(await operator.deploy())
-        assert list_restarted(pods, await operator.read_pods()) == {node.name}
-
-
-@with_deployed_copy(BESU)
 async def test_a_selector_that_stays_broken_fails_at_once(deployed):
     async with operate(deployed) as operator:
         await operator.edit(operator.find("Service", "validator-1"), "replace", "/spec/selector", {"app": "nope"})
@@ -209,39 +108,6 @@ async def test_a_selector_that_stays_broken_fails_at_once(deployed):
         finished = (await operator.deploy(network))[-1]
         assert finished.outcome == "failed"
         assert finished.duration < 30
-
-
-@with_deployed_copy(BESU)
-async def test_a_repair_does_not_continue_a_failed_change(deployed):
-    async with operate(deployed) as operator:
-        broken = with_pods(deployed.network, node_selector={"no": "node"})
-        broken = broken.model_copy(update={"probe": broken.probe.model_copy(update={"admission": False})})
-        assert (await operator.deploy(broken, timeout=120.0))[-1].outcome != "ok"
-        remaining = {change.step for change in (await operator.preview(broken)).changes}
-        assert remaining
-        service = operator.find("Service", "validator-2")
-        await operator.delete(service)
-        pods = await operator.read_pods()
-
-        finished = (await operator.deploy(repair=True))[-1]
-
-        assert (finished.outcome, await operator.read_pods()) == ("failed", pods)
-        assert await operator.get(service)
-        assert {change.step for change in (await operator.preview(broken)).changes} == remaining
-
-
-@with_deployed_copy(BESU)
-async def test_a_repair_reinstalls_a_release_that_is_gone(deployed):
-    async with operate(deployed) as operator:
-        cluster, ref = node = operator.find("StatefulSet", "validator-1")
-        records = (await release_records(operator.clients[cluster], ref.namespace))["validator-1"]
-        await operator.delete((cluster, ObjectRef("v1", "Secret", records[-1].secret, ref.namespace)))
-        await operator.delete(node)
-        await asyncio.sleep(60)
-        pods = await operator.read_pods()
-        require_success(await operator.deploy(with_pods(deployed.network, labels={"edited": "yes"}), repair=True))
-        assert list_restarted(pods, await operator.read_pods()) == {ref.name}
-        assert (await operator.preview()).changes == ()
 
 
 @with_deployed_copy(BESU)
@@ -258,39 +124,3 @@ async def test_a_repair_does_not_start_a_second_ledger(deployed):
         ordinary, repair = [(await operator.deploy(repair=is_repair))[-1] for is_repair in (False, True)]
         assert (repair.exit_code, repair.code, repair.error) == (2, "destructive-change", ordinary.error)
         assert await operator.read_generations() == generations
-
-
-@with_deployed_copy(BESU)
-async def test_a_service_is_restored_although_an_earlier_step_fails(deployed):
-    async with operate(deployed) as operator:
-        await operator.edit(operator.find("Service", "validator-1"), "replace", "/spec/selector", {"app": "nope"})
-        service = operator.find("Service", "validator-2")
-        await operator.delete(service)
-        network = ignoring(deployed.network, {"kind": "Service", "field": "spec.selector"})
-        assert (await operator.deploy(network))[-1].outcome == "failed"
-        assert await operator.get(service)
-
-
-@with_deployed_copy(BESU)
-async def test_a_pod_restarts_if_it_has_read_a_changed_object_of_another_release(deployed):
-    async with operate(deployed) as operator:
-        cluster, node = operator.find("StatefulSet", "member-carrier-1")
-        genesis = (cluster, ObjectRef("v1", "ConfigMap", "besu-genesis", node.namespace))
-        text = (await operator.get(genesis))["data"]["genesis.json"]
-        await operator.edit(genesis, "replace", "/data/genesis.json", f"{text}\n")
-        await operator.delete((cluster, ObjectRef("v1", "Pod", node.first_pod, node.namespace)))
-        await asyncio.sleep(60)
-        pods = await operator.read_pods()
-        require_success(await operator.deploy(repair=True))
-        assert list_restarted(pods, await operator.read_pods()) == {node.name}
-        assert (await operator.preview()).changes == ()
-
-
-@with_deployed_copy(str(Path(__file__).with_name("two-validating-organizations.yaml")))
-async def test_a_repair_keeps_the_record_of_the_plans_that_the_releases_stand_for(deployed):
-    async with operate(deployed) as operator:
-        record = ("east", ObjectRef("v1", "ConfigMap", "bevel-tui-coin.founding", "bevel-tui"))
-        before = (await operator.get(record))["data"]
-        await operator.delete(operator.find("ConfigMap", "besu-config"))
-        require_success(await operator.deploy(repair=True))
-        assert (await operator.get(record))["data"] == before

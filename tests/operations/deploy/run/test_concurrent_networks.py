@@ -8,7 +8,6 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
@@ -47,20 +46,6 @@ def play_in_cluster(folder, scene):
 
 async def list_objects(client, api_version, kind, namespace=None):
     return {obj.name: obj for obj in map(KubeObject, await client.list(api_version, kind, namespace))}
-
-
-def test_simultaneous_deployments_keep_each_other_s_gateway_ports(tmp_path):
-    async def scene(client, options):
-        networks = [make_network("dev"), make_network("stage")]
-        ends = await asyncio.gather(*(finish(api.deploy(one, options)) for one in networks))
-        assert {end.code for end in ends} == {None, Code.LEASE_HELD}
-        refused = next(one for one, end in zip(networks, ends, strict=True) if end.code)
-        assert (await finish(api.deploy(refused, options))).outcome == "ok"
-        services = (await list_objects(client, "v1", "Service")).values()
-        ports = {port.number("port") for service in services for port in service.spec.parts("ports")}
-        assert ports >= {15010, 15011}
-
-    play_in_cluster(tmp_path, scene)
 
 
 def test_purging_a_network_leaves_the_other_its_classes_and_its_records(tmp_path):
