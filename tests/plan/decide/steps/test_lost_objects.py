@@ -6,6 +6,7 @@ import json
 from dataclasses import replace
 
 from bevel_tui.plan.decide.decision import NOTHING, Decision, LostResults, ReturningNodes
+from bevel_tui.plan.decide.keys.reissued_certificates import REISSUED
 from bevel_tui.plan.decide.repair_table import RESTORE
 from bevel_tui.plan.decide.steps.lost_objects import (
     DerivedObject,
@@ -16,6 +17,7 @@ from bevel_tui.plan.decide.steps.lost_objects import (
     list_lost_jobs,
     plan_repairs,
 )
+from bevel_tui.records.effects import Effect, locate_in_cluster
 from bevel_tui.records.steps import Produced
 from tests.plan.decide.steps.step_scenes import (
     EARLIER,
@@ -168,3 +170,16 @@ def test_a_lost_result_is_a_repair():
     returning = ReturningNodes(lost=LostResults({TASK.id: ("job",)}))
     reason = "Job job must run again because the volume that stored its result was lost"
     assert plan_repairs(Scene().propose(TASK, returning=returning)).repairs == {TASK.id: reason}
+
+
+def test_an_object_that_can_be_derived_or_issued_again_is_a_repair():
+    scene = Scene("fabric")
+    scene.put(ADMIN)
+    step = produce(AUTHORITY, KEYS)
+    derived = "ConfigMap orderer-tls-cacert was deleted, but can be derived from Secret admin-tls"
+    assert plan_repairs(scene.propose(step, decisions={step.id: UNREADY})).repairs == {step.id: derived}
+
+    loss = Effect(kind="warning", code=REISSUED, objects=(locate_in_cluster("east", KEYS),))
+    proposal = scene.propose(step, decisions={step.id: UNREADY}, last={"losses": (loss,)})
+    reissued = "Secret keys was deleted, so the organization's CA issues a new certificate"
+    assert plan_repairs(proposal).repairs == {step.id: reissued}

@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.steps import pinned_images
 from bevel_tui.plan.decide.steps.step_actions import choose_actions
-from tests.plan.decide.steps.step_scenes import NODE, Scene, cases, change_organization, locate, make_object
+from tests.laws.cluster_model import plan_network
+from tests.plan.decide.steps.step_scenes import NODE, Scene, cases, change_organization, edit, locate, make_object
 
 SERVER = "east/alpha-net/cc-assets"
 IMAGE = "registry.test/assets:1"
@@ -104,3 +105,13 @@ def test_separate_operators_are_asked_to_share_a_known_digest():
 
     built = replace(image, image=replace(image.image, is_in_preset=False))
     assert pinned_images.advise_on_preset(propose(scene, {}), built, DIGEST) is None
+
+
+def test_a_ready_server_of_another_image_proves_nothing():
+    scene = Scene("fabric")
+    mirrored = edit(scene.network, ("clusters.1.pods", {"mirror": "mirror.test"}))
+    steps = [plan_network(mirrored).step(step_id) for step_id in (SERVER, "west/beta-net/cc-assets")]
+    _, other = pinned_images.list_images(propose(scene, {}, *steps))
+    run_server(scene, "failing")
+    run_server(scene, "ready", other.pulled, waiting=(), cluster="west")
+    assert pinned_images.has_failed_digest(propose(scene, {}, *steps), steps[0])

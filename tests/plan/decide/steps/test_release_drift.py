@@ -154,6 +154,7 @@ SECOND = locate("StatefulSet", "second")
         "ignored": ([SELECTOR], True, True, IGNORED),
         "not restored": ([SELECTOR, PORTS], False, False, NOT_OURS),
         "it leads to one of the workloads": ([(SERVICE, "spec.selector.app", "second")], False, False, None),
+        "it is being deleted": ([SELECTOR, (SERVICE, "metadata.deletionTimestamp", NOON)], False, False, None),
         "no selector": ([(SERVICE, "spec.selector", {})], False, False, NOT_OURS),
         "the pods' labels were changed": (
             [PORTS, (WORKLOAD, "spec.template.metadata.labels.app", "x")],

@@ -290,6 +290,14 @@ def test_a_job_whose_list_of_peers_is_gone_runs_again_and_is_awaited(only_repair
     assert (decision.repair.uninstall, decision.waits_for_job) == (True, True)
 
 
+def test_an_edited_job_is_upgraded_although_its_result_is_gone_too():
+    scene = Scene()
+    step = scene.step("east/alpha-bes/admit-nodes")
+    scene.install(step)
+    scene.delete(locate("ConfigMap", "besu-peers"))
+    assert summarize(decide(scene, replace(step, values={**step.values, "size": 2}), former=[step])) == EDITED
+
+
 @pytest.mark.parametrize("only_repairs", [False, True], ids=["deploy", "repair"])
 def test_a_genesis_job_that_created_no_genesis_runs_again(only_repairs):
     scene = Scene()
@@ -298,6 +306,8 @@ def test_a_genesis_job_that_created_no_genesis_runs_again(only_repairs):
     scene.install(step)
     scene.record = None
     assert decide(scene, step, only_repairs=only_repairs).repair is RERUN_GENESIS
+    scene.install(step, status="pending-install")
+    assert decide(scene, step, only_repairs=only_repairs).cause == "its installation was interrupted"
 
 
 def test_a_release_waits_for_a_followed_file_whose_source_changes():
@@ -334,6 +344,14 @@ def test_a_pod_that_has_read_another_releases_changed_config_map_restarts():
 )
 def test_other_pods_do_not_restart_for_a_shared_config_map(reader, record):
     assert decide(change_shared_settings(reader, **record), reader, NODE).stale_workloads == ()
+
+
+def test_an_adopted_release_does_not_restart_for_a_shared_config_map():
+    scene, step, workload = install_adopted()
+    scene.install(NODE)
+    scene.change(SETTINGS, "data.level", "debug", by="kubectl")
+    scene.put(make_pod(workload))
+    assert summarize(decide(scene, step, NODE)) == UNCHANGED_VALUES
 
 
 def test_a_config_map_that_is_not_restored_restarts_no_reader():
