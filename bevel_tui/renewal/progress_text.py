@@ -73,4 +73,5 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
 
 
 def _list_shared_secrets(network: Network) -> set[str]:
-    return {step.source.name for step in build(network).steps if isinstance(step, HandoffStep) and not step.managed}
+    handoffs = (step for step in build(network).steps if isinstance(step, HandoffStep))
+    return {step.source.name for step in handoffs if step.crossing == "export"}
