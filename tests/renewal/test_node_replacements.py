@@ -214,7 +214,11 @@ async def test_certificates_are_not_restored_if_one_of_them_has_expired(ledger, 
     assert ledger.list_kept_certificates() == ["beta/peer0-msp", "beta/peer0-tls"]
 
 
-@pytest.mark.parametrize(("states", "seconds"), [({}, 600), ({"beta/peer0": "down"}, 90)], ids=["working", "down"])
+@pytest.mark.parametrize(
+    ("states", "seconds"),
+    [({}, 600), ({"beta/peer0": "down"}, 90), ({"gamma/peer0": "down"}, 600)],
+    ids=["working", "down", "its namesake is down"],
+)
 async def test_a_node_that_was_down_gets_less_time_to_start(ledger, states, seconds):
     ledger.issue("beta", peer0=10)
     ledger.states = states

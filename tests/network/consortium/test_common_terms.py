@@ -91,6 +91,7 @@ def test_differences_name_both_values_and_a_list_entry_only_once():
         "list.b.size": "2",
         "list.ab.size": "2",
     }
+    ours["list.a.port"] = "80"
     assert list_differences(ours, theirs) == [
         ("changed", "1", "2"),
         ("list.a", "listed", "missing"),
