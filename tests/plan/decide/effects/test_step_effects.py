@@ -250,6 +250,11 @@ def test_validators_restart_in_turn_without_a_pause():
     assert list_sentences(make_nodes("restart", 1, 2), [RESTARTS]) == ["2 validators of alpha restart one at a time"]
 
 
+def test_only_certain_restarts_state_their_order():
+    nodes = [*make_nodes("restart", 1, 2), *make_nodes("may-restart", 3, 4)]
+    assert list_sentences(nodes) == ["2 validators of alpha restart one at a time", "2 validators of alpha may restart"]
+
+
 def test_a_node_without_a_decision_is_in_no_lane():
     decisions = {STEP_ID: Decision("upgrade", "")}
     assert list_sentences(make_nodes("restart", 1, 2), decisions=decisions) == [

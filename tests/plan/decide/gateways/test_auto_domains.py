@@ -56,9 +56,10 @@ def test_a_stated_domain_does_not_depend_on_the_address():
     assert decide(make_preset(), east=["127.0.0.1"]) == ["east.trade.test"]
 
 
-def test_a_recorded_domain_stays_when_the_address_changes():
+@pytest.mark.parametrize("addresses", [["192.0.2.1"], []], ids=["another address", "no address"])
+def test_a_recorded_domain_stays_when_the_address_changes(addresses):
     recorded = read_last_deployment(make_preset(cluster={"domain": "203-0-113-10.sslip.io"})).record
-    assert decide(make_preset(cluster=AUTO), recorded=recorded, east=["192.0.2.1"]) == ["203-0-113-10.sslip.io"]
+    assert decide(make_preset(cluster=AUTO), recorded=recorded, east=addresses) == ["203-0-113-10.sslip.io"]
 
 
 def test_two_clusters_cannot_have_the_same_address():

@@ -62,7 +62,7 @@ def test_an_unreadable_network_is_still_a_neighbour():
     model = deploy(make_stage())
     inventory = model.objects_in("east")[stored_records.inventory_ref("stage")]
     model.add({**inventory, "data": {**inventory["data"], stored_records.NETWORK_KEY: "kind: Unknown"}})
-    assert find_others(model).neighbours == {"east": (Neighbour("stage", readable=False),)}
+    assert find_others(model) == OtherNetworks({"east": (Neighbour("stage", readable=False),)})
 
 
 def list_charts(model):

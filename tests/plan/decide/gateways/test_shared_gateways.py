@@ -72,6 +72,7 @@ def make_ports(*numbers, **fields):
             {"ports": [*make_ports(1, name="more"), *make_ports(2, 3, name="own")]},
             id="ports",
         ),
+        pytest.param({}, {"ports": ({"port": 1},)}, {"ports": ({"port": 1},)}, id="ports in a tuple"),
         pytest.param({"ports": []}, {"ports": make_ports(1)}, {"ports": make_ports(1)}, id="no ports yet"),
         pytest.param(
             {}, {"a": {"ports": make_ports(1), "b": 1}}, {"a": {"ports": make_ports(1)}}, id="new map with ports"

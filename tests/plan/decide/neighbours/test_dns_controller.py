@@ -149,6 +149,10 @@ def run_controllers(count):
     return model
 
 
+def test_a_network_that_installs_external_dns_too_adds_its_own_domain():
+    assert compare(make_trade(), share(make_other()), model=run_controllers(1)) == []
+
+
 def test_a_new_domain_is_refused_if_the_only_external_dns_ignores_it():
     shared = share(make_stage(name="test", **with_external_dns()), make_other())
     assert compare(make_preset(**RELYING), shared, make_preset(), model=run_controllers(1)) == (
