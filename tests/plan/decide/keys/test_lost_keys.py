@@ -739,3 +739,23 @@ def test_rejoining_is_only_offered_for_keys_that_are_all_gone_and_keeps_the_othe
     in_vault = replace(total, facts=Fact.IN_VAULT)
     marked = lost_keys.mark_listed([single, total, in_vault], state, grown)
     assert [loss.facts for loss in marked] == [Fact.NONE, Fact.IN_LEDGER | Fact.LISTED, Fact.IN_VAULT]
+
+
+def test_an_operator_in_a_shared_cluster_does_not_rely_on_the_other_ones_finished_deployment():
+    model = deploy_layout("sole")
+    grown = make_network("sole", beta=besu(0, 2))
+    proposal = model.plan(grown)
+
+    def list_with_neighbour(**fields):
+        shared = replace(proposal, network=change_organization(proposal.network, "gamma", **fields))
+        return summarize(lost_keys.find_losses(shared, proposal.former_state, proposal.plan.steps))
+
+    assert list_with_neighbour(cluster="south", managed=False) == []
+    assert list_with_neighbour(cluster="south") == [member_key("beta", "member-beta-2")]
+    assert list_with_neighbour(managed=False) == [member_key("beta", "member-beta-2")]
+
+
+def test_a_public_key_that_nothing_derives_is_lost_on_indy():
+    secret = "beta-steward-1-node-public-bls-keys"
+    model = lose("indy", "beta", secret, "beta-steward-1-node-private-bls-keys", "beta-steward-1-identity-private")
+    assert list_losses(model) == [one_key("beta", secret, GENESIS, Fact.LISTED)]

@@ -276,7 +276,14 @@ def test_running_peers_are_no_quorum_for_a_channel(silent, resumed):
 def test_a_node_that_stays_stopped_may_be_on_another_branch():
     model = stop_member(end_chain(8, "other"))
     assert list_resumed(plan(model, left_alone=("beta",))) == []
-    assert list_resumed(plan(model, make_network("sole", beta=None))) == []
+    assert list_resumed(plan(model, make_network("sole", beta=besu(1, 0)))) == []
+
+
+def test_one_claim_with_a_last_block_is_enough_for_a_comparison():
+    model = report("fabric")
+    model.stop_node("beta/peer1", {"main": ChainPosition(9, "other")})
+    model.replace_volume("beta/peer1", containing="couchdb")
+    assert list_resumed(plan(model)) == ["beta"]
 
 
 def test_a_stopped_node_is_only_compared_after_block_0_and_with_running_nodes():

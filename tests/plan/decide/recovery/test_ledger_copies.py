@@ -587,3 +587,20 @@ def test_a_backup_from_before_the_validators_changed_and_changed_back_is_outdate
     model.restore_volume("alpha/validator-1", end_chain(5))
     model.restore_records("alpha", saved)
     assert is_founder_outdated(model.plan()) is None
+
+
+def test_a_release_in_another_cluster_joins_no_orderer_with_the_same_name():
+    model = deploy_layout("solo")
+    elsewhere = replace(model.find_step("alpha/main"), cluster="north")
+    assert ledger_copies.list_join_steps([elsewhere], model.find_step("alpha/orderer1")) == []
+
+
+def test_a_backup_dates_only_a_volume_that_returns_to_a_chain_whose_validators_have_changed():
+    unchanged = deploy_layout("besu")
+    unchanged.restore_volume("alpha/validator-1", end_chain(5))
+    unchanged.restore_records("alpha")
+    assert is_founder_outdated(unchanged.plan()) is None
+    stopped = restore_founder()
+    stopped.restore_records("alpha")
+    stopped.lose_volumes("beta/member-beta-1")
+    assert is_founder_outdated(stopped.plan(left_alone=("alpha",))) is None

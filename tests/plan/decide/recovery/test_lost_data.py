@@ -241,7 +241,9 @@ def test_a_tessera_and_its_node_lose_their_data_separately():
 def test_nothing_is_lost_by_a_node_that_the_run_does_not_start():
     model = lose("corda", NODE)
     assert list_losses(model.plan(left_alone=("beta",))) == []
-    assert list_losses(model.plan(make_network("corda", beta=None))) == []
+    proposal = model.plan()
+    remaining = tuple(step for step in proposal.plan.steps if step.id != model.find_step(NODE).id)
+    assert list_losses(replace(proposal, plan=replace(proposal.plan, steps=remaining))) == []
 
 
 def test_data_is_only_lost_from_a_ledger_that_was_once_complete_and_stays():

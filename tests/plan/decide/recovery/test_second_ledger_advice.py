@@ -535,3 +535,15 @@ def test_a_node_that_holds_a_deleted_claim_must_not_be_stopped():
         "\n  Do not stop these nodes yet, because that would delete volumes whose claims are being deleted. "
         "First run the fix from: bevel-tui status trade --context south"
     )
+
+
+def test_one_returning_validator_of_unknown_height_makes_the_block_unknown():
+    model = lose("partner", *ALL_VALIDATORS[1:])
+    model.restore_volume(VALIDATOR)
+    start = describe_refusal(model)[2].partition(", but ")[0]
+    assert start.endswith("alpha/validator-4 would continue the ledger from an unknown block")
+
+
+def test_a_restored_founder_may_continue_without_the_validators_that_were_added():
+    model = restore("sole", VALIDATOR, end_chain(5), alpha=besu(4))
+    assert describe_refusal(model)[2].startswith("alpha/validator-1 may continue the ledger under its former voters")
