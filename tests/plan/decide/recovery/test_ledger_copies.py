@@ -604,3 +604,11 @@ def test_a_backup_dates_only_a_volume_that_returns_to_a_chain_whose_validators_h
     stopped.restore_records("alpha")
     stopped.lose_volumes("beta/member-beta-1")
     assert is_founder_outdated(stopped.plan(left_alone=("alpha",))) is None
+
+
+def test_the_last_block_of_a_restored_volume_that_stays_stopped_is_not_compared():
+    model = deploy_layout("sole")
+    model.restore_volume("alpha/validator-1", end_chain(5))
+    model.restore_volume("beta/member-beta-1", end_chain(4))
+    check_voter_starts(model.plan(left_alone=("beta",)))
+    assert [query.hashed for query in model.queries] == [(("", 5),)]
