@@ -37,10 +37,11 @@ def list_access_effects(proposal: PlannedProposal) -> list[Effect]:
         return []
     effects = list_widenings(resolve_exposure(facts.deployed, facts), wanted, existing_ranges)
     # after an incomplete run, some nodes already have its restrictions
-    subjects = {effect.subject for effect in effects}
-    for effect in list_widenings(resolve_exposure(facts.applied, facts), wanted, existing_ranges):
-        if effect.subject not in subjects:
-            effects.append(replace(effect, reason=f"compared with the unfinished deployment, {effect.reason}"))
+    for stored in proposal.stored_presets:
+        subjects = {effect.subject for effect in effects}
+        for effect in list_widenings(resolve_exposure(stored, facts), wanted, existing_ranges):
+            if effect.subject not in subjects:
+                effects.append(replace(effect, reason=f"compared with the unfinished deployment, {effect.reason}"))
     return effects
 
 

@@ -70,14 +70,17 @@ def _opens_no_more(collision: OptionCollision, earlier: OptionCollision) -> bool
 def _list_ended_protections(proposal: PlannedProposal, deployed: list[OptionCollision]) -> Iterator[Effect]:
     """Yield an effect for each variable that turns on a node's own access control, and that the preset drops."""
     pattern = read_ledger_ways(proposal.network).protections
-    if pattern is None or proposal.former_state is None:
+    if pattern is None:
         return
     ignored = [each.option for each in deployed if each.rule.is_removed]
     roles = find_roles(proposal.network)
     remaining = {(step.cluster, roles.get(step.id)) for step in select_releases(proposal.plan.steps)}
     stated = list_stated_options(proposal.network, proposal.plan.steps)
     enabled = {each.key for each in stated if (each.value or "true").lower() == "true"}
-    for option in list_stated_options(proposal.former_state.applied, proposal.former_steps):
+    earlier = (
+        each for stored in proposal.stored_presets for each in list_stated_options(stored, proposal.former_steps)
+    )
+    for option in earlier:
         was_enabled = re.fullmatch(pattern, option.name) and (option.value or "true").lower() == "true"
         is_ended = (option.cluster, option.role) in remaining and option.key not in enabled
         if was_enabled and is_ended and option not in ignored:

@@ -173,6 +173,16 @@ class PlannedProposal(DraftProposal):
         return self.last.steps
 
     @property
+    def stored_presets(self) -> tuple[Network, ...]:
+        """The stored preset, and that of an unfinished removal. Some nodes may already have the restrictions of each."""
+        facts = self.former_state
+        if facts is None:
+            return ()
+        if facts.attempted is None or self.command.only_repairs:  # a repair leaves an unfinished change as it is
+            return (facts.applied,)
+        return (facts.applied, facts.attempted)
+
+    @property
     def new_state(self) -> PermanentFacts | None:
         """The permanent facts after a deployment."""
         return self.new_record
