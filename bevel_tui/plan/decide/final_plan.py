@@ -328,6 +328,9 @@ def _predict_record(
         network = _choose_chain_id(network, proposal.command)
         network = resolve_defaults(network, founding=network)
         new_record = replace(RecordedState.of(network, taken_ports), generation=recorded_state.generation)
+    elif network.platform.type != recorded_state.founding.platform.type:
+        # `change_rules` refuses this, but no planner can read another ledger's history
+        new_record = RecordedState.of(network, taken_ports)
     else:
         rebuilt = list_moved(effects) | {loss.organization for loss in _list_replaced(proposal, last)}
         new_record = recorded_state.after(network, taken_ports)
