@@ -1,12 +1,15 @@
 """What a command plans from the preset and the records: the settings, the new record, the effects and the removals."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.final_plan import plan_command, plan_recorded
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import Code
 from tests.laws import sample_networks
 from tests.laws.cluster_model import plan_network
@@ -20,6 +23,8 @@ from tests.plan.decide.small_networks import (
     make_fabric,
     make_preset,
 )
+from tests.platforms.besu.partners import BANK
+from tests.platforms.fabric.partners import make_entry
 
 BESU = make_preset()
 WITH_CHAIN_ID = make_preset(("platform.chain_id", 7001))
@@ -317,3 +322,82 @@ def test_a_first_run_that_stopped_before_the_genesis_is_planned_with_the_setting
     proposal = plan(model, BESU)
     assert (proposal.former_state, proposal.network.access) == (None, "public")
     assert proposal.plan == plan_network(proposal.network, proposal.new_record)
+
+
+@pytest.mark.parametrize("state", ["unchanged", "edited", "unfinished", "restored"])
+def test_only_an_unchanged_and_finished_network_needs_no_plan_without_its_history(state):
+    model = deploy(BESU)
+    preset = make_preset(TWO_MEMBERS) if state in ("edited", "unfinished") else BESU
+    if state == "unfinished":
+        model.begin(preset)
+    elif state == "restored":
+        model.cluster_by_context["west"] = "spare"
+        model.restore(BESU, "west", "west")
+    histories = []
+
+    def plan_and_note(network, recorded_state):
+        histories.append(recorded_state)
+        return plan_network(network, recorded_state)
+
+    model.evaluate(lambda running: plan_command(preset, running, Command("deploy", planner=plan_and_note)), preset)
+    assert (None in histories) == (state != "unchanged")
+
+
+def test_only_a_deployment_refuses_a_value_that_kubernetes_would_reject():
+    preset = make_preset(("placement.tolerations", [{"key": "ledger", "operator": "Exists", "value": "yes"}]))
+    assert catch_error(plan, deploy(BESU), preset).code == Code.PRESET_INVALID
+    assert plan(deploy(BESU), preset, "destroy").former_state is not None
+
+
+def test_only_a_deployment_looks_for_the_genesis_of_a_network_without_records():
+    assert not plan(deploy(BESU).lose_records(), BESU, "destroy").new_record.is_inferred
+
+
+WITH_BANK = make_fabric(
+    ("platform.external_organizations", [make_entry()]),
+    ("platform.channels", [{"name": "allchannel", "participants": ["alpha", "beta", "bank"]}]),
+)
+
+
+@pytest.mark.parametrize("is_running", [False, True], ids=["new", "running"])
+def test_only_a_deployment_refuses_a_partner_whose_roots_have_expired(is_running):
+    model = deploy(make_fabric()) if is_running else EditableModel()
+    model.time = datetime(2100, 1, 1, tzinfo=UTC).timestamp()
+    assert catch_error(plan, model, WITH_BANK).message.startswith("bank cannot join channel allchannel, because ")
+    assert plan(model, WITH_BANK, "check").new_record is not None
+
+
+def test_external_nodes_hear_of_a_new_ledger_only_if_it_is_allowed():
+    external = ("platform.external_nodes", [BANK])
+    model, preset = deploy(make_preset(external)), make_preset(external, ("platform.chain_id", 7002))
+    refused, allowed = plan(model, preset), plan(model, preset, **NEW_LEDGER)
+    besu = platform("besu")
+    expected = besu.list_partner_effects(allowed.former_state.applied, "purge") + besu.list_partner_effects(
+        preset, "create"
+    )
+
+    assert expected
+    assert allowed.effects == refused.effects + expected
+    assert plan(model, make_preset(external), **NEW_LEDGER).effects == ()
+
+
+def with_chaincode(version):
+    chaincode = {"name": "assets", "version": str(version), "external": {"image": f"example.test/assets:{version}"}}
+    return make_fabric(("platform.chaincodes", [chaincode]))
+
+
+def test_the_server_of_an_earlier_chaincode_version_stays_while_the_ledger_cannot_confirm_the_new_one():
+    def list_removed_servers(proposal):
+        return {step.release for step in select_releases(proposal.removals.steps) if step.release.startswith("cc-")}
+
+    model = deploy(with_chaincode(1))
+    assert list_removed_servers(plan(model, with_chaincode(2))) == {"cc-assets"}
+    server = {ref: record for ref, record in model.objects_in("east").items() if ref.name.endswith(".cc-assets.v1")}
+    model.deploy(with_chaincode(2)).enforce()
+    for ref, record in server.items():
+        model.objects_in("east")[ref] = record
+
+    proposal = plan(model, with_chaincode(2))
+    assert [step.id for step in proposal.last.tried_steps] == ["east/alpha-net/cc-assets"]
+    assert list_removed_servers(proposal) == set()
+    assert plan(model, with_chaincode(2), "check").last.tried_steps == ()

@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.network.changes.history import PRESET_DIGEST_KEY
 from bevel_tui.plan.observed.stored_records import founding_ref
-from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.labels import HOME, RESTORED
 from tests.plan.decide.small_networks import (
     TWO_MEMBERS,
     WITHOUT_BETA,
@@ -195,3 +195,9 @@ def test_a_ledger_that_is_not_running_is_not_asked(state):
             annotations = {"annotations": {RESTORED: "2026-01-01T00:00:00Z"}}
             model.put("west", ref.kind, ref.name, ref.namespace, metadata=annotations)
     assert list_ledger_notices(model.propose(BESU)) == [("settings-unverified", "info")]
+
+
+def test_an_edit_is_unfinished_even_if_it_was_only_stored_in_one_cluster():
+    model = deploy(BESU).begin(LARGER).uninstall("west", "genesis")
+    model.objects["west"] |= {ref: obj for ref, obj in deploy(BESU).objects["west"].items() if ref.namespace == HOME}
+    assert read_flags(model, LARGER) == (False, True)

@@ -17,6 +17,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.steps import AddressStep
 from tests.laws.cluster_model import plan_network
+from tests.plan.decide.move_model import deploy_layout
 from tests.plan.decide.small_networks import (
     FORBIDDEN,
     PUBLIC,
@@ -285,3 +286,19 @@ def test_a_yes_ends_when_a_colleague_stores_another_preset():
     require_consent(deploy(BESU).propose(BESU, shown=shown))
     error = catch_error(require_consent, deploy(LARGER).propose(LARGER, shown=shown))
     assert (error.code, error.details) == (Code.CONFIRMATION, ("another run has stored a different preset",))
+
+
+def test_a_command_that_starts_nodes_is_refused_while_the_old_cluster_still_runs_them():
+    model = deploy_layout("member")
+    model.restore(model.network, "old", "new")
+
+    check, deployment, backup = (model.propose(model.preset("new"), name) for name in ("check", "deploy", "back-up"))
+    assert [refusal.effect.action for refusal in check.refusals] == ["use-cluster"]
+    # a backup starts no node, and is only refused because the cluster is a copy
+    assert check.error.message == deployment.error.message != backup.error.message
+
+
+def test_a_conflict_with_another_network_ends_the_decision():
+    proposal = deploy(BESU).propose(make_preset(("name", "shop")))
+    assert proposal.error is proposal.conflict is not None
+    assert (proposal.refusals, proposal.new_identity) == ((), None)

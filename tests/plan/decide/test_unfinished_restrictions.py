@@ -40,3 +40,15 @@ def test_a_repair_beside_an_unfinished_restriction_needs_no_consent(restriction)
     restricted = make_preset(PUBLIC, restriction)
     model = deploy(make_preset(PUBLIC, TWO_MEMBERS)).begin(restricted, allowed=("member-beta-2",))
     assert model.propose(restricted, only_repairs=True).error is None
+
+
+def test_a_widening_is_reported_once_and_names_the_unfinished_deployment_only_if_that_has_the_restriction():
+    model = deploy(make_preset()).begin(make_preset(("exposure.rpc", "none"), RANGES))
+    effects = model.propose(make_preset(("exposure.rpc", "public"), PUBLIC)).effects
+    widenings = [effect for effect in effects if effect.code == "access-widens"]
+    assert [(one.subject, one.reason.startswith("compared with the unfinished deployment, ")) for one in widenings] == [
+        ("access", False),
+        ("exposure.rpc", False),
+        ("platform.node_allowlist", False),
+        ("exposure.source_ranges", True),
+    ]

@@ -1,5 +1,6 @@
 """Consent and advice for organizations that leave the ledger, lose their cluster or change their operator."""
 
+import functools
 from dataclasses import replace
 
 import pytest
@@ -135,6 +136,7 @@ def test_other_advice_stays(effect, losses):
 SETS_OWNER = "from now on, you are recorded as the operator of "
 
 
+@functools.cache
 def deploy_separately():
     model = deploy(AS_ALPHA)
     model.execute(model.propose_alone(BESU, "beta")).enforce()
@@ -174,6 +176,7 @@ FOUR = ("organizations.0.besu.validators", 4)
 SIX_VALIDATORS = make_preset(FOUR, ("organizations.1.besu.validators", 2))
 
 
+@functools.cache
 def remove_validator(listed_count):
     """Return the removal of the last validator, after which the ledger lists that many or does not respond."""
     model = deploy(SIX_VALIDATORS)

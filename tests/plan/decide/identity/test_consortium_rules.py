@@ -1,5 +1,7 @@
 """What an operator in a consortium may deploy, given its signing key and the presets that the others have published."""
 
+import functools
+
 import pytest
 
 from bevel_tui.network.consortium.agreement import Agreement, TermsRevision
@@ -31,15 +33,24 @@ PRESET = make_consortium()
 EDITED = make_consortium(TWO_MEMBERS)
 
 
-def start(*, is_deployed=True, key=KEYS["alpha"]):
-    """Return the cluster of alpha's operator."""
+def prepare(key=KEYS["alpha"]):
+    """Return the cluster of alpha's operator before its first deployment."""
     model = EditableModel()
     model.put("east", "Secret", "unrelated", "alpha-bes", data={})
     if key:
         model.put("east", "Secret", SIGNING_KEY_SECRET, "alpha-bes", data=key.to_data())
-    if is_deployed:
-        model.execute(model.propose_alone(PRESET, "alpha")).enforce()
     return model
+
+
+@functools.cache
+def _deploy_alpha():
+    model = prepare()
+    model.execute(model.propose_alone(PRESET, "alpha")).enforce()
+    return model
+
+
+def start():
+    return _deploy_alpha().copy()
 
 
 def publish(model, revisions=(), *, memory=None, **reports):
@@ -89,7 +100,7 @@ def test_only_a_deployment_in_a_consortium_has_an_agreement():
     ids=["missing", "different", "another-operators"],
 )
 def test_a_deployment_needs_the_agreed_keys(key, preset, message):
-    error = catch_error(start(is_deployed=False, key=key).propose_alone, preset, "alpha")
+    error = catch_error(prepare(key).propose_alone, preset, "alpha")
     assert (error.code, error.message) == (Code.SIGNING_KEY, message)
 
 
@@ -113,7 +124,7 @@ def test_an_operator_that_has_deployed_before_must_have_its_records(evidence):
     running = start()
     reports = {"revisions": {"alpha": read_revision(running)}} if evidence == "bundle" else {"rekeyed": {"alpha"}}
     assert publish(running, **reports).propose_alone(PRESET, "alpha").error is None
-    error = catch_error(publish(start(is_deployed=False), **reports).propose_alone, PRESET, "alpha")
+    error = catch_error(publish(prepare(), **reports).propose_alone, PRESET, "alpha")
     assert error.message == "alpha has deployed with this consortium ID before, but its cluster has no record of that."
 
 
