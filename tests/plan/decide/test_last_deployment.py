@@ -201,3 +201,8 @@ def test_an_edit_is_unfinished_even_if_it_was_only_stored_in_one_cluster():
     model = deploy(BESU).begin(LARGER).uninstall("west", "genesis")
     model.objects["west"] |= {ref: obj for ref, obj in deploy(BESU).objects["west"].items() if ref.namespace == HOME}
     assert read_flags(model, LARGER) == (False, True)
+
+
+def test_a_ledger_without_partners_or_compared_lists_is_not_asked():
+    preset = make_preset(("access", "public"), ledger="quorum")
+    assert list_ledger_notices(deploy(preset).propose(preset)) == []

@@ -255,3 +255,14 @@ def test_an_organization_that_arrives_in_a_namespace_must_not_take_over_its_data
 def test_an_organization_has_data_if_any_of_its_own_releases_has():
     proposal = leave_data().propose(BESU, "read")
     assert [has_data(proposal.running, proposal.plan.steps, one) for one in BESU.organizations] == [False, True]
+
+
+def test_the_loss_of_all_our_blocks_is_asked_about_once():
+    """Another operator's node may still have them, in which case our validators would begin a second ledger."""
+    model = deploy(BESU)
+    model.stop(BESU)
+    model.lose("east", "alpha-bes", CLAIM).lose("west", "beta-bes", CLAIM)
+    model.height = None  # no node responds
+    proposals = model.propose(BESU, "check"), model.propose_alone(BESU, "alpha", "check")
+    actions = [[refusal.effect.action for refusal in proposal.refusals] for proposal in proposals]
+    assert actions == [["start-empty"], ["begin-ledger"]]

@@ -206,3 +206,9 @@ def test_a_listed_validator_is_not_held_back_if_it_is_not_deleted_or_the_user_ac
     assert list_unconfirmed_leavers(replace(proposal, running=only_east)) == []
     assert list_unconfirmed_leavers(with_options(proposal, allowed=(leaver.membership.consent,))) == []
     assert list_unconfirmed_leavers(EditableModel().propose(BESU)) == []
+
+
+def test_the_advice_names_no_domain_if_the_lost_cluster_had_none():
+    proposal = replace(deploy(BESU).propose(BESU, "read", forgotten=("west",)), effects=(refuse("clusters[1].domain"),))
+    (advised,) = advise_without_lost_nodes(with_record(proposal, applied=make_preset(("clusters.1.domain", ...))))
+    assert " To keep the keys, keep cluster west in the preset, " in advised.reason

@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.observed_state import NotObserved, ObservedState
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.records.release_revision import Record
-from tests.plan.decide.small_networks import WITHOUT_BETA, deploy, make_fabric
+from tests.plan.decide.small_networks import WITHOUT_BETA, deploy, make_fabric, with_record
 
 PEER, ORDERER, LEAVER = "east/alpha-net/peer0", "east/alpha-net/orderer1", "west/beta-net/orderer-beta-1"
 INSTALL = Decision("install", "it is new")
@@ -89,3 +89,11 @@ def test_no_node_is_asked_unless_our_new_job_removes_an_orderer_that_may_run():
         {"network": proposal.former_state.applied},
     ]
     assert [check_running_orderers(replace(proposal, **variant)) for variant in variants] == [Additions()] * 5
+
+
+def test_one_running_orderer_among_those_that_leave_is_enough():
+    former = make_fabric(
+        ("organizations.0.fabric.orderers", 3), ("organizations.1.fabric", {"orderers": 2, "peers": 0})
+    )
+    proposal = with_record(remove_beta(), applied=seen_by(former, ["alpha"]))
+    assert [kind for kind, _ in check(proposal, {PEER: RESTARTED, LEAVER: RESTARTED})] == ["risk"]
