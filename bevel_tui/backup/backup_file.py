@@ -185,7 +185,8 @@ def write_new_file(path: Path, content: bytes) -> Path:
             if rename_without_overwrite(partial, candidate):
                 return candidate
     except OSError as error:
-        partial.unlink(missing_ok=True)
+        with suppress(OSError):  # the directory itself may be unusable
+            partial.unlink()
         raise unwritable_error(path, error.strerror) from None
     raise AssertionError("unreachable: itertools.count() is infinite")
 

@@ -12,6 +12,7 @@ import hashlib
 import os
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, BinaryIO, TypeVar
@@ -52,7 +53,8 @@ async def encrypt(read: Callable[[], Awaitable[bytes]], path: Path, recipients: 
             await asyncio.to_thread(os.fsync, file.fileno())
         return EncryptedFile(source.size, target.digest.hexdigest())
     except BaseException as error:
-        await asyncio.to_thread(path.unlink, missing_ok=True)
+        with suppress(OSError):  # the directory itself may be unusable
+            await asyncio.to_thread(path.unlink)
         if isinstance(error, OSError | pyrage.EncryptError):
             message = f"{path} cannot be written: {getattr(error, 'strerror', None) or error}."
             raise BevelError(Code.USAGE, message, remedy="Choose a directory with more free space.") from None
