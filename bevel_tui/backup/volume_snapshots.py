@@ -97,9 +97,11 @@ async def _wait_for_status(
     error = ""
     try:
         async with asyncio.timeout_at(end) as limit:
-            async for _, snapshot in access.client.watch(
+            async for change, snapshot in access.client.watch(
                 _VERSION, "VolumeSnapshot", namespace, fields=f"metadata.name={name}"
             ):
+                if change == "SYNCED":  # has no object, and must not clear an error that the snapshot had already
+                    continue
                 status = KubeObject(snapshot).status
                 if status.flag(field):
                     return status

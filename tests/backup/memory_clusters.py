@@ -4,14 +4,41 @@ from bevel_tui.clusters.connect_clusters import GuardedClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
-from tests.backup.backup_model import make_object
+from tests.backup.backup_model import TAKEN, make_object
 from tests.operations.deploy.conftest import MemoryCluster
+
+SNAPSHOT_VERSION = "snapshot.storage.k8s.io/v1"
 
 
 class PatchableCluster(MemoryCluster):
-    """Also applies merge patches, unless `is_read_only`."""
+    """Also applies merge patches, unless `is_read_only`, and has a snapshot controller."""
 
     is_read_only = False
+    #: the controller fails for each snapshot whose name contains one of these
+    failing_snapshots = ()
+
+    async def create(self, obj):
+        created = await super().create(obj)
+        if obj["kind"] == "VolumeSnapshot":
+            self._take_snapshot(KubeObject(created))
+        return created
+
+    def _take_snapshot(self, snapshot):
+        status = {"error": {"message": "the driver refuses"}}
+        if not any(part in snapshot.name for part in self.failing_snapshots):
+            content = snapshot.spec.text("source", "volumeSnapshotContentName") or self._store_content(snapshot)
+            status = {"creationTime": TAKEN, "readyToUse": True, "restoreSize": "2Gi"}
+            status["boundVolumeSnapshotContentName"] = content
+        self.status("VolumeSnapshot", snapshot.namespace, snapshot.name, **status)
+
+    def _store_content(self, snapshot):
+        name = f"content-{snapshot.name}"
+        fields = {"spec": {"driver": "disk.test"}, "status": {"snapshotHandle": f"handle-{snapshot.name}"}}
+        self.put(make_object("VolumeSnapshotContent", name, apiVersion=SNAPSHOT_VERSION, **fields))
+        return name
+
+    def list_kind(self, kind):
+        return [KubeObject(obj) for key, obj in self.objects.items() if key[1] == kind]
 
     async def patch(self, ref, changes):
         present = await self.get(ref)
