@@ -234,6 +234,11 @@ async def test_the_other_organizations_are_saved_while_a_cluster_is_unreachable(
     assert run.read_files() == {"mint": []}
 
 
+async def test_the_keys_of_another_operator_in_the_same_cluster_are_not_saved(prepare):
+    network = seen_by(prepare(deploy("together")).network, ["bank"])
+    assert [backup.organization for backup in await take_backups(network)] == ["bank"]
+
+
 @pytest.mark.parametrize(("lost", "has_callback"), [(["bank"], False), (["mint", "bank"], True)])
 async def test_a_failure_is_raised_if_nobody_takes_it_or_nothing_was_saved(prepare, lost, has_callback):
     model = deploy("together")

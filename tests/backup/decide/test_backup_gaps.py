@@ -45,7 +45,9 @@ def test_a_secret_needs_at_least_one_private_value(emptied, missing):
 
 def test_with_vault_only_config_maps_can_be_missing():
     model = deploy("vault")
-    assert list_missing(model.network, drop_objects(model.back_up("mint"), KEYS, "besu-genesis")) == ["besu-genesis"]
+    backup = drop_objects(model.back_up("mint"), KEYS, "bevel-rpc-token", "besu-genesis")
+
+    assert list_missing(model.network, backup) == ["besu-genesis"]
 
 
 def test_a_node_that_was_added_while_the_cluster_was_away_has_no_keys_to_lose():

@@ -6,7 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.backup.decide.decide_restore import RestoreProposal, decide_restore, read_deployed_network
+from bevel_tui.backup.decide.decide_restore import (
+    RestoreProposal,
+    decide_restore,
+    list_namespaces,
+    read_deployed_network,
+)
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.plan.decide.moves.old_nodes import describe_silent_cluster
 from bevel_tui.plan.observed import cluster_identities, fingerprints, ledger_identity
@@ -71,6 +76,10 @@ def back_up_staging(layout="together"):
 def test_nothing_is_created_in_an_intact_cluster():
     model = deploy("together")
     assert decide(model, model.back_up()) == RestoreProposal((), Permit(frozenset({("create", "bank")})))
+
+
+def test_a_backup_has_only_the_namespace_of_its_organization():
+    assert list_namespaces(deploy("together").back_up()) == ["bank-bes"]
 
 
 def test_only_the_lost_objects_are_created():
