@@ -68,7 +68,11 @@ _LAYOUTS = {
 
 
 def make_network(settings, organizations):
-    """Each cluster is in the context of its name."""
+    return resolve_defaults(make_preset(settings, organizations))
+
+
+def make_preset(settings, organizations):
+    """A network whose defaults are not resolved yet. Each cluster is in the context of its name."""
     clusters = dict.fromkeys(cluster for cluster, _ in organizations.values())
     document = {
         "apiVersion": "bevel-tui/v1",
@@ -81,7 +85,7 @@ def make_network(settings, organizations):
             for name, (cluster, nodes) in organizations.items()
         ],
     }
-    return resolve_defaults(Network.model_validate(document | settings))
+    return Network.model_validate(document | settings)
 
 
 def deploy_network(network):

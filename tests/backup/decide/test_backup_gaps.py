@@ -19,6 +19,7 @@ from tests.backup.backup_model import (
     drop_objects,
     edit_saved,
     make_network,
+    make_preset,
     mark_as_retired,
 )
 
@@ -60,10 +61,10 @@ def test_a_node_that_was_added_while_the_cluster_was_away_has_no_keys_to_lose():
 
 def test_an_organization_that_is_recorded_as_open_has_no_passwords_to_lose():
     organizations = {"bank": ("west", {"validators": 1, "members": 0})}
-    model = deploy_network(make_network({"platform": {"type": "besu"}, "defaults": 2024}, organizations))
+    model = deploy_network(make_network({"platform": {"type": "besu"}, "access": "public"}, organizations))
     backup = drop_objects(model.back_up(), INVENTORY.name)
 
-    assert list_missing(model.network, backup) == []
+    assert list_missing(make_preset({"platform": {"type": "besu"}}, organizations), backup) == []
 
 
 def test_each_missing_object_is_an_effect_with_the_count_of_all():
