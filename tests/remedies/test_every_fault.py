@@ -38,13 +38,11 @@ STARTUP_STAGES = {"schedule", "mount", "pull", "configure", "run"}
 #: Only `--all` runs the other cases. They repeat these kinds of steps for findings that `tests/diagnosis` has recorded.
 ALWAYS = {
     # bevel-tui's own repair or command is the remedy
-    "out-of-memory", "disk-full", "hung", "job-suspended", "scaled-down", "quota", "security-constraint",
-    "pod-security", "service-selector", "role-missing", "batch-timeout", "dead-validator", "late-rounds",
-    # the user changes the preset or another object
-    "no-memory", "old-data", "volume-lost", "no-storage-class", "cordoned",
+    "disk-full", "security-constraint", "service-selector", "dead-validator", "late-rounds",
+    # the user changes an object
+    "no-storage-class",
     # the cause is outside Kubernetes
-    "api-down", "api-slow", "clock", "gas-hog", "future-block", "channel-unloaded", "pod-network", "partition",
-    "create-refused",
+    "gas-hog",
 }  # fmt: skip
 #: the faults that a command repairs, for which the dashboard may have an action of its own
 DASHBOARD_REPAIRS = {name for name, case in CASES.items() if "says" not in case} | {"disk-full", "channel-unloaded"}

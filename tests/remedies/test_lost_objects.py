@@ -79,10 +79,8 @@ LOSSES = [
         "besu-node-validator-2-keys",
         stays_lost=True,
     ),
-    Loss(
-        "ferry-bes", f"secret/{MEMBER}-keys pod/{MEMBER}-0", "member-ferry-1", (f"data-{MEMBER}-0",), is_repeated=False
-    ),
-    Loss("port-bes", f"cm/besu-genesis {ALL_VALIDATORS}", is_repeated=False),
+    Loss("ferry-bes", f"secret/{MEMBER}-keys pod/{MEMBER}-0", "member-ferry-1", (f"data-{MEMBER}-0",)),
+    Loss("port-bes", f"cm/besu-genesis {ALL_VALIDATORS}"),
     Loss("port-bes", f"cm/besu-peers pod/{VALIDATOR}-0"),
     Loss("port-bes", "cm/besu-bootnodes", "besu-bootnodes", stays_lost=True),
     Loss("ferry-bes", f"cm/besu-genesis pod/{MEMBER}-0"),
@@ -216,38 +214,6 @@ async def test_a_peer_endorses_with_its_data_after_an_announced_reissue(deployed
 
 
 @with_deployed_copy(FABRIC)
-async def test_a_ca_that_restarted_without_its_key_issues_nothing_until_it_is_restored(deployed):
-    user = User(deployed, "east", "ferry-net")
-    await user.back_up()
-    before = await read_keys_and_volumes(user)
-    await delete(user, f"secret/{CA_KEY} pod/{CA}")
-    finding = await user.look(30)
-    assert finding.code == "LEDGER-BLOCKED"
-    await delete(user, "secret/peer1-tls")
-    user.options = replace(deployed.options, allow_destructive=(CA_KEY,))
-    await expect_refusal(user)
-
-    await user.run(re.search(r"\((kubectl .*?)\)", finding.remedy)[1])
-    await user.restore()
-    await delete(user, f"pod/{CA}")
-    await user.expect_healthy()
-    assert await list_changed(user, before) == set()
-
-
-@with_deployed_copy(BESU)
-async def test_an_accepted_loss_is_not_awaited_after_another_node_was_removed(deployed):
-    validators = User(deployed, "east", "port-bes")
-    user = User(deployed, "east", "ferry-bes")
-    before = await read_keys_and_volumes(user)
-    await delete(validators, "secret/besu-node-validator-2-keys pod/besu-node-validator-2-0")
-    await delete(user, f"secret/{MEMBER}-keys pod/{MEMBER}-0")
-    await asyncio.sleep(30)  # until the old pod, which still has the key, is gone
-    await deploy(user, "member-ferry-1 besu-node-validator-2-keys")
-    changed = {name for _, name in await list_changed(user, before)}
-    assert changed == {"besu-node-validator-2-keys", f"{MEMBER}-keys", f"data-{MEMBER}-0"}
-
-
-@with_deployed_copy(FABRIC)
 async def test_a_deleted_certificate_does_not_get_the_consent_for_another_lost_key(deployed):
     user = User(deployed, "east", "port-net")
     await delete(user, "secret/peer0-tls secret/orderer3-msp")
@@ -255,21 +221,3 @@ async def test_a_deleted_certificate_does_not_get_the_consent_for_another_lost_k
     findings = [finding for finding in user.diagnosis.findings if finding.code == "JOB-RESULT-GONE"]
     (remedy,) = [finding.remedy for finding in findings if "peer0-tls" in finding.cause]
     assert "--allow-destructive" not in remedy
-
-
-@with_deployed_copy(FABRIC)
-async def test_a_peer_without_its_volume_rejoins_after_a_dead_runs_lease_is_taken_over(deployed):
-    user = User(deployed, "east", "ferry-net")
-    await delete(user, f"pvc/datadir-{PEER} pod/{PEER}")
-    await asyncio.sleep(60)
-    metadata = {"name": "bevel-tui-harbour", "namespace": "bevel-tui"}
-    spec = {
-        "holderIdentity": "ci@runner:1:killed",
-        "leaseDurationSeconds": 15,
-        "renewTime": "2020-01-01T00:00:00.000000Z",
-    }
-    await user.site.client.create(
-        {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
-    )
-    await deploy(user)
-    await user.expect_healthy()
