@@ -41,7 +41,7 @@ GROUPS = {
     "plans": (Generator("tests/plan/regenerate.py"),),
     "charts": (Generator("tools/render_charts.py"),),
     # never with -n, because the workers would overwrite each other's results
-    "decisions": (Generator("-m pytest -q tests/sequences -k test_table -m 'not repeated'"),),
+    "decisions": (Generator("-m pytest -q tests/sequences -k test_table"),),
     "screens": (Generator("-m pytest -q tests/ui"),),
 }
 

@@ -1,10 +1,10 @@
 """The checks for each cell of the table, and the choice of cells that are executed.
 
-Every cell is decided. Cells with the same decision would run much the same steps, so only one of them is executed
-(see `Cell.equivalence`).
+The default run has a few states, and `--all` has the others. Every cell of a state is decided. Cells with the same
+decision would run much the same steps, so only one of them is executed (see `Cell.equivalence`).
 
 `expected/PLATFORM.yaml` holds each cell's decision, or its exit codes if the command is always executed. After you
-change a rule, run the table with ``BEVEL_TUI_RECORD=1`` and review the diff.
+change a rule, run `tools/regenerate.py decisions` and review the diff.
 """
 
 from __future__ import annotations
@@ -23,24 +23,27 @@ from tests.sequences.operator_environment import Setup
 from tests.sequences.saved_states import SavedStates
 from tests.sequences.sequence_runner import check_sequence, list_transitions, mark_sequence
 
-#: by platform and state, the commands that CI executes in addition to those that delete data
+#: by platform, the states of the default run, each with the commands that are executed in it
+_DEFAULT_CELLS = {
+    "besu": {
+        "changed-rules": (*table.ALWAYS_EXECUTED, "revert-preset", "purge-as-last", "export-as-last", "restart-pod"),
+        "lost-records": ("purge", "purge-namesake", "copy-volumes-as-last", "exchange-bundle"),
+        "restored": (),
+    },
+    "fabric": {"killed-run": ("exchange-bundle", "restore-oldest")},
+}
+#: by platform and state, further commands that `--all` executes, because the state changes their steps
 _SAMPLE = {
     "besu": {
-        "changed-rules": ("revert-preset", "export-name", "stop-as-first", "purge-as-last"),
-        "lost-records": ("deploy-file", "purge-namesake", "copy-volumes-as-last"),
-        "restored": ("deploy-as-last",),
-        "upgraded": ("restart-pod", "rerun-job", "export-as-last"),
+        "upgraded": ("rerun-job",),
         "killed-run": ("retry-release", "revert-preset"),
         "manual-change": ("repair", "deploy-as-first", "copy-volumes"),
-        "deleted-claim": ("stop",),
         "shared-gateway": ("stop", "close"),
-        "allowlist": ("stop-as-last",),
         "token": ("close-as-last",),
     },
     "fabric": {
-        "changed-rules": ("export-name", "renew-all"),
-        "lost-records": ("deploy-file", "renew-as-last"),
-        "stopped": ("copy-volumes",),
+        "changed-rules": ("renew-all",),
+        "lost-records": ("renew-as-last",),
         "deleted-claim": ("renew-all",),
         "half-founded": ("drop-organization",),
     },
@@ -65,11 +68,8 @@ class Cell(NamedTuple):
         return _read_expected(self.platform).get(self.state, {}).get(self.command, "")
 
     @property
-    def is_executed_in_ci(self) -> bool:
-        return (
-            self.command in (*table.ALWAYS_EXECUTED, *_SAMPLE[self.platform].get(self.state, ()))
-            or DELETES_DATA in self.expected
-        )
+    def is_executed_by_default(self) -> bool:
+        return self.command in _DEFAULT_CELLS[self.platform].get(self.state, ())
 
     @property
     def equivalence(self) -> tuple[object, ...]:
@@ -84,9 +84,14 @@ class Cell(NamedTuple):
 
 
 def list_executed_cells(platform: str) -> list[Cell]:
-    """The cells of CI, a deployment in every state, and one cell from each other group of equivalent ones."""
+    """The listed cells, a deployment and the cheap commands in every state, and one cell of each other decision."""
     cells = [Cell(platform, state, command) for state in table.list_states(platform) for command in table.COMMANDS]
-    executed = [cell for cell in cells if cell.is_executed_in_ci or cell.command == "deploy-file"]
+    executed = [
+        cell
+        for cell in cells
+        if cell.is_executed_by_default
+        or cell.command in ("deploy-file", *table.ALWAYS_EXECUTED, *_SAMPLE[platform].get(cell.state, ()))
+    ]
     covered = {cell.equivalence for cell in executed}
     for cell in cells:
         if cell.expected != NOT_APPLICABLE and cell.equivalence not in covered:
@@ -102,10 +107,12 @@ def list_checks(platform: str) -> list[Any]:
         for command in table.DECIDED:
             cell = Cell(platform, state, command)
             marks = [mark_sequence(platform, 1, steps)]
+            if state not in _DEFAULT_CELLS[platform]:
+                marks.append(pytest.mark.repeated)
             checks.append(pytest.param(check_decision, cell, id=f"{state}:{command}:decide", marks=marks))
     for cell in list_executed_cells(platform):
         marks = [mark_sequence(platform, 1, (*cell.steps_to_state, cell.command))]
-        if not cell.is_executed_in_ci:
+        if not cell.is_executed_by_default:
             marks.append(pytest.mark.repeated)
         checks.append(pytest.param(check_execution, cell, id=f"{cell.state}:{cell.command}:execute", marks=marks))
     return checks

@@ -13,8 +13,8 @@ from bevel_tui import cli
 from bevel_tui.network import schema
 from bevel_tui.records.actions import ActionKind
 from tests.sequences import changes, commands, table
-from tests.sequences.cells import Cell, check_execution, list_checks
-from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED
+from tests.sequences.cells import check_execution, list_checks, list_executed_cells
+from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE
 from tests.sequences.operations import OPERATIONS
 
 #: commands that change no cluster, and write no files that others deploy
@@ -89,29 +89,6 @@ def test_each_field_has_an_edit(platform):
     assert [field for field in wanted if not any(path.startswith(f"{field}.") for path in edited)] == []
 
 
-def list_cells_executed_in_ci(platform: str) -> set[Cell]:
-    default = [case.values for case in list_checks(platform) if pytest.mark.repeated not in case.marks]
-    return {cell for check, cell in default if check is check_execution}
-
-
-@pytest.mark.parametrize("platform", PARTS)
-def test_ci_executes_a_deployment_or_removal_in_every_state(platform):
-    cells = [cell for cell in list_cells_executed_in_ci(platform) if cell.command in commands.COMMAND_LINES]
-    assert {cell.state for cell in cells} == set(table.list_states(platform))
-
-
-def test_ci_executes_every_command_in_a_state_that_allows_it():
-    def is_allowed(cell: Cell) -> bool:
-        return not cell.expected.startswith((REFUSED, NOT_APPLICABLE))
-
-    cells = [parameter.values[1] for platform in PARTS for parameter in list_checks(platform)]
-    executed = [cell for platform in PARTS for cell in list_cells_executed_in_ci(platform)]
-    assert {cell.command for cell in executed} == set(table.COMMANDS)
-    assert {cell.command for cell in executed if is_allowed(cell)} == {
-        cell.command for cell in cells if is_allowed(cell)
-    }
-
-
 @pytest.mark.parametrize("platform", PARTS)
 def test_every_decision_is_executed(platform):
     checks = [parameter.values for parameter in list_checks(platform)]
@@ -119,9 +96,5 @@ def test_every_decision_is_executed(platform):
     assert {cell.expected for _, cell in checks} - executed <= {NOT_APPLICABLE}
 
 
-@pytest.mark.parametrize("platform", PARTS)
-def test_ci_executes_every_cell_that_deletes_data(platform):
-    cells = [parameter.values[1] for parameter in list_checks(platform)]
-    deleting = {cell for cell in cells if DELETES_DATA in cell.expected}
-    assert Cell(platform, "stopped", "purge") in deleting
-    assert deleting <= list_cells_executed_in_ci(platform)
+def test_the_default_run_executes_a_cell_that_deletes_data():
+    assert any(cell.is_executed_by_default and DELETES_DATA in cell.expected for cell in list_executed_cells("besu"))
