@@ -7,12 +7,6 @@ from pathlib import Path
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.operator_environment import Setup, make_scratch_folder, open_environment
-
-
-def run_backup_scenario(platform, clusters, scenario, *arguments):
-    with make_scratch_folder() as folder, open_environment(Setup(platform, clusters, True), folder) as workplace:
-        workplace.runner.run(scenario(workplace.operator, *arguments))
 
 
 @contextlib.contextmanager

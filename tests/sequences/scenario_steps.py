@@ -66,11 +66,12 @@ async def deploy_first_preset(operator: Operator) -> None:
     await assert_succeeds(operator)
 
 
-async def deploy_three_peers(operator: Operator) -> None:
-    """A Fabric network in which most peers can outvote one, with some blocks."""
+async def deploy_three_orderers(operator: Operator) -> None:
+    """A Fabric network with two peers and some blocks, in which most orderers can outvote one."""
     document = copy.deepcopy(operator.preset)
-    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 2}
-    operator.write_preset(document, "three peers")
+    document["organizations"][0]["fabric"] = {"orderers": 3, "peers": 1}
+    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 1}
+    operator.write_preset(document, "three orderers")
     await assert_succeeds(operator)
     write_blocks(operator.world, 30)
 
@@ -87,10 +88,6 @@ def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any
     }
     assert data
     return data
-
-
-def list_names(operator: Operator, context: str, kind: str, namespace: str | None = None) -> set[str]:
-    return {obj["metadata"]["name"] for obj in operator.objects(context, kind, namespace)}
 
 
 async def assert_succeeds(operator: Operator, command: str = f"bevel-tui deploy --preset {PRESET} --yes") -> str:

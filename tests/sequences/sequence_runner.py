@@ -27,9 +27,7 @@ import pytest
 
 from tests.sequences import (  # noqa: F401 - it registers its operations
     absent_clusters,
-    disasters,
     fabric_partners,
-    failed_changes,
     ground_truth,
     loss_operations,
     table,

@@ -30,7 +30,7 @@ from tests.sequences.operator import PRESET, SPARE, Operator
 from tests.sequences.table import Steps, found
 
 #: the prefixes of the operations that need the spare cluster
-WITH_SPARE = ("disaster", "drill", "move")
+WITH_SPARE = ("drill", "move")
 _OUTSIDER_PRESET = "outsider.yaml"
 
 
@@ -45,36 +45,34 @@ class Situation:
     more: Steps = ()
 
 
-_ON_OUTSIDER = ("purge-outsider", "purge-outsider-preset", "deploy-outsider-preset", "clean-up-outsider")
 SITUATIONS = {
     "besu-drill-and-move": Situation(
         "besu",
         2,
         ("found",),
-        (*(f"drill,{case}" for case in _ON_OUTSIDER), "move,deploy-outsider-preset,back-up-outsider,clean-up-outsider"),
-        ("move,purge-outsider", "move,clean-up-live", "move,purge", "drill,purge"),
+        ("drill,purge-outsider", "drill,purge-outsider-preset", "drill,clean-up-outsider", "drill,swap-contexts"),
+        (
+            "drill,deploy-outsider-preset",
+            "drill,purge",
+            "move,deploy-outsider-preset,back-up-outsider,clean-up-outsider",
+            "move,purge-outsider",
+            "move,clean-up-live",
+            "move,purge",
+        ),
     ),
     "besu-only-cluster": Situation(
         "besu",
         1,
         ("found",),
-        ("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup"),
-        ("move,move-back-without-cleanup,move-back",),
+        more=("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup,move-back"),
     ),
     "besu-joined-chain": Situation(
         "besu",
         1,
         ("found-on-joined-chain",),
-        ("stop,deploy-file", "move-without-volumes,purge"),
-        ("backup,delete-namespace/1,recover", "delete-records,recover"),
+        more=("stop,deploy-file", "backup,delete-namespace/1,recover", "delete-records,recover"),
     ),
-    "fabric-only-cluster": Situation(
-        "fabric",
-        1,
-        ("found",),
-        ("move-with-early-backup",),
-        ("move-without-volumes",),
-    ),
+    "fabric-only-cluster": Situation("fabric", 1, ("found",), more=("move-with-early-backup", "move-without-volumes")),
     # the sandbox has one chain for each genesis, so the copy can only run while the original is stopped
     "besu-running-drill": Situation(
         "besu",
@@ -89,8 +87,7 @@ SITUATIONS = {
         "besu",
         1,
         ("found-with-gateway", "restrict-gateway-by-hand", "set-variable-by-hand"),
-        ("stop", "set:pods.volume"),
-        ("set:exposure.source_ranges", "set:pods.labels"),
+        more=("stop", "set:pods.volume", "set:exposure.source_ranges", "set:pods.labels"),
     ),
     "fabric-stopped": Situation("fabric", 1, ("found", "stop"), more=("move",)),
     "fabric-node-down": Situation("fabric", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "renew-all")),
@@ -336,7 +333,7 @@ def _read_volumes(operator: Operator, context: str) -> dict[tuple[str, str], obj
     }
 
 
-# ---------------------------------------------------------------- commands that name a copy or a retired cluster
+# ---------------------------------------------------------------- commands that name the wrong cluster
 
 
 @operation(0)
@@ -398,4 +395,16 @@ async def clean_up_live(operator: Operator, _: Random) -> bool:
     result = await operator.confirm(f"bevel-tui cleanup trade --context {operator.preset['clusters'][-1]['context']}")
     if result.code != 2:
         raise ViolationError("a live cluster is not cleaned up", str(result))
+    return True
+
+
+@operation(0)
+async def swap_contexts(operator: Operator, _: Random) -> bool:
+    """Commands other than `deploy` and `destroy` must also recognize each of two clusters by its identity."""
+    Path("One.json").write_text('{"abi": [], "bytecode": "0x600160005360016000f3"}')
+    swapped = f"--preset {PRESET} --context east=west --context west=east"
+    for command in (f"backup --to {operator.public_key} --folder saved", "renew --yes", "contract deploy One.json"):
+        result = await operator.run(f"bevel-tui {command} {swapped}")
+        if result.code != REFUSED or "points to cluster" not in result.output or any(Path().glob("saved/*")):
+            raise ViolationError("no command works in swapped clusters", str(result))
     return True

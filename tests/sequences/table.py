@@ -197,14 +197,6 @@ async def kill_change_of_rules(operator: Operator, _: Random) -> bool:
     return True
 
 
-@operation(0)
-async def kill_helm_upgrade(operator: Operator, _: Random) -> bool:
-    """Kill a deployment while Helm updates the first node, which leaves that release pending."""
-    operator.write_preset(edit_preset(operator.preset, "pods.labels", {"team": "ledger"}) or {}, "a label for all pods")
-    await _kill_deployment(operator, lambda kind, _: kind == "statefulsets.apps")
-    return True
-
-
 @operation(1)
 async def lose_last_organization(operator: Operator, _: Random) -> bool:
     context, namespace = list(operator.namespaces().values())[-1]

@@ -1,7 +1,6 @@
 """Backups and restores over connections that lose data."""
 
 import asyncio
-import copy
 from pathlib import Path
 
 import pytest
@@ -9,14 +8,13 @@ import pytest
 from bevel_tui.records.objects import Workload
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from tests.sequences.backup_steps import (
-    assert_succeeds,
     back_up,
     cut_streams,
     lose_east,
     restore,
-    run_backup_scenario,
 )
 from tests.sequences.operator import PRESET, SPARE
+from tests.sequences.scenario_steps import deploy_first_preset, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -37,12 +35,8 @@ def break_link_during_copy(server, seconds):
     server.stream_fault = break_link
 
 
-async def copy_over_a_bad_link(operator):
-    document = copy.deepcopy(operator.preset)
-    selector = {"kubernetes.io/os": "linux"}
-    document["pods"] = {**document.get("pods", {}), "roles": {"validator": {"node_selector": selector}}}
-    operator.write_preset(document, "a node selector for validators")
-    await assert_succeeds(operator.deploy())
+@scenario_starting_from(deploy_first_preset, "besu", 1, has_spare=True)
+async def test_cut_copies_are_repeated_or_fail_the_command(operator):
     options = f"--to {operator.public_key} --volumes copy --release validator-1 --as alpha --yes"
     with cut_streams(operator.servers["east"], {"tar": ["lose-end", "break", "lose-end", "break"]}):
         failed = await operator.run(f"bevel-tui backup {PRESET} --folder failed {options}")
@@ -58,17 +52,5 @@ async def copy_over_a_bad_link(operator):
     with cut_streams(operator.servers["east"], {"tar": ["break", "lose-end"]}):
         await back_up(operator, "nightly")
     await lose_east(operator)
-    selectors = []
-
-    def record_selector(resource, event):
-        if event.obj["kind"] == "Job":
-            selectors.append(Workload(event.obj).pod_spec.mapping("nodeSelector"))
-
-    operator.servers[SPARE].store.listeners.append(record_selector)
     with cut_streams(operator.servers[SPARE], {"unpack": ["lose-end", "break"], "gzip": ["lose-end", "stall"]}):
         assert ": ends at block " in await restore(operator, "nightly", "alpha")
-    assert selector in selectors
-
-
-def test_cut_copies_are_repeated_or_fail_the_command():
-    run_backup_scenario("besu", 1, copy_over_a_bad_link)

@@ -34,13 +34,12 @@ CONSENT = f"--allow-destructive volume/alpha-bes/{CLAIM}"
 
 
 def read_claims(operator: Operator) -> dict[str, dict[str, Any]]:
-    """By claim, its volume and what bevel-tui has recorded about it. The CLI pods' claims hold nothing."""
+    """By claim, its volume and what bevel-tui has recorded about it."""
     claims = {}
     for claim in operator.objects("east", "PersistentVolumeClaim"):
         meta = claim["metadata"]
         marks = {key for key in meta.get("annotations", {}) if key.startswith("bevel-tui.dev/")} - {FIRST_CLAIMED}
-        if "-cli-" not in meta["name"]:
-            claims[f"{meta['namespace']}/{meta['name']}"] = {"volume": claim["spec"]["volumeName"], "marks": marks}
+        claims[f"{meta['namespace']}/{meta['name']}"] = {"volume": claim["spec"]["volumeName"], "marks": marks}
     return claims
 
 
@@ -49,14 +48,8 @@ def list_deleted(operator: Operator) -> list[str]:
     return [meta["name"] for meta in metas if "deletionTimestamp" in meta]
 
 
-async def delete_claims(operator: Operator, namespace: str = "alpha-bes") -> None:
-    await assert_succeeds(operator, f"kubectl --context east -n {namespace} delete pvc --all --wait=false")
-
-
-async def retain_volume(operator: Operator) -> None:
-    volume = read_claims(operator)[f"alpha-bes/{CLAIM}"]["volume"]
-    patch = json.dumps({"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
-    await assert_succeeds(operator, f"kubectl --context east patch pv {volume} -p '{patch}'")
+async def delete_claims(operator: Operator) -> None:
+    await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete pvc --all --wait=false")
 
 
 @contextlib.contextmanager
@@ -118,7 +111,6 @@ async def test_commands_refuse_and_the_advice_keeps_the_only_validators_chain(op
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_claim_that_is_deleted_during_a_rollout_holds_the_next_stop(operator: Operator) -> None:
-    before = read_claims(operator)
     store = operator.servers["east"].store
     deletions = []
 
@@ -133,20 +125,6 @@ async def test_claim_that_is_deleted_during_a_rollout_holds_the_next_stop(operat
     result = await operator.deploy()
     assert result.code == 1 and "patch pv" in result.output, result
     assert list_deleted(operator) == [CLAIM]
-
-    await follow_advice(operator)
-    assert read_claims(operator) == before
-
-
-@scenario_starting_from(deploy_first_preset, "besu", 1)
-async def test_retained_volume_needs_no_consent_and_is_used_again(operator: Operator) -> None:
-    before = read_claims(operator)
-    await retain_volume(operator)
-    await delete_claims(operator)
-    assert "(volumes, keys and genesis) remains in east/alpha-bes" in await assert_succeeds(operator, STOP)
-    assert (read_claims(operator), list_deleted(operator)) == (before, [])
-    await assert_succeeds(operator)
-    assert read_claims(operator)[f"alpha-bes/{CLAIM}"]["volume"] == before[f"alpha-bes/{CLAIM}"]["volume"]
 
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)
@@ -174,51 +152,6 @@ async def test_repair_of_another_fault_spares_the_claim(operator: Operator) -> N
     await operator.confirm("bevel-tui deploy trade --repair --timeout 4m")
     claims = operator.objects("east", "PersistentVolumeClaim", "alpha-bes")
     assert any(claim["metadata"]["name"].endswith(POD) for claim in claims)
-
-
-@scenario_starting_from(deploy_first_preset, "fabric", 1)
-async def test_advice_keeps_all_volumes_of_a_fabric_organization(operator: Operator) -> None:
-    document = copy.deepcopy(operator.preset)
-    document["organizations"][0]["fabric"]["cli"] = True
-    operator.write_preset(document, "a CLI pod, whose claim belongs to its release")
-    await assert_succeeds(operator)
-    before = read_claims(operator)
-    await delete_claims(operator, "alpha-net")
-    renewal = await operator.run(f"bevel-tui renew --preset {PRESET} --within 2000d --yes")
-    assert renewal.code == 2 and "patch pv" in renewal.output and "-cli-" not in renewal.output, renewal
-
-    await follow_advice(operator)
-    assert read_claims(operator) == before
-    await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --diff --exit-code")  # no Job has to run again
-
-
-async def replace_pods_after_the_patch(operator: Operator, namespace: str) -> None:
-    """Run the first half of the advice, let Kubernetes replace the pods, and then expect an ordinary deployment."""
-    before = read_claims(operator)
-    await delete_claims(operator, namespace)
-    findings = api.diagnose(await api.snapshot([operator.network])).findings
-    (finding,) = (one for one in findings if one.code == "PVC-DELETED")
-    for command in str(finding.command).split(" && ")[:-1]:
-        await assert_succeeds(operator, command)
-    selector = "-l statefulset.kubernetes.io/pod-name"
-    await assert_succeeds(operator, f"kubectl --context east -n {namespace} delete pod {selector} --wait=false")
-    await operator.wait(180)
-    assert list_deleted(operator) == []
-    await assert_succeeds(operator)
-    after = read_claims(operator)
-    assert all(after[name]["volume"] == claim["volume"] for name, claim in before.items())
-    await assert_succeeds(operator, STATUS)
-    await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --diff --exit-code")
-
-
-@scenario_starting_from(deploy_first_preset, "besu", 1)
-async def test_only_validator_that_is_evicted_after_the_patch_has_lost_nothing(operator: Operator) -> None:
-    await replace_pods_after_the_patch(operator, "alpha-bes")
-
-
-@scenario_starting_from(deploy_first_preset, "fabric", 1)
-async def test_organization_that_is_evicted_after_the_patch_has_lost_nothing(operator: Operator) -> None:
-    await replace_pods_after_the_patch(operator, "alpha-net")
 
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)

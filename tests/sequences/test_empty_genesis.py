@@ -6,10 +6,11 @@ from random import Random
 
 import pytest
 
-from bevel_tui.sandbox.ledgers.besu import programs
+from bevel_tui.sandbox.ledgers.besu import programs as besu_programs
 from bevel_tui.sandbox.ledgers.fabric import programs as fabric_programs
 from bevel_tui.sandbox.ledgers.indy import programs as indy_programs
 from bevel_tui.sandbox.ledgers.substrate import programs as substrate_programs
+from tests.marks import repeated
 from tests.sequences.operator import Operator
 from tests.sequences.scenario_steps import assert_succeeds
 from tests.sequences.sequence_runner import run_scenario
@@ -18,40 +19,16 @@ from tests.sequences.table import found_until_genesis
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
-def test_an_empty_genesis_job_is_repeated_without_consent(monkeypatch) -> None:
-    failures = ["The connection to the server was refused"]
-
-    async def fail_once(context) -> None:
-        if failures:
-            context.log(failures.pop())
-        else:
-            await programs.genesis(context)
-
-    async def scenario(operator: Operator) -> None:
-        assert (await operator.deploy("--timeout 2m")).code != 0
-        assert "without creating a genesis" in " ".join((await assert_succeeds(operator)).split())
-        await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
-        await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete configmap besu-genesis")
-        await assert_succeeds(
-            operator, "kubectl --context east -n alpha-bes scale statefulset besu-node-validator-1 --replicas=0"
-        )
-        await operator.wait(60)
-        assert "--allow-destructive genesis" in " ".join((await operator.deploy()).output.split())
-
-    monkeypatch.setitem(programs.CONTAINERS, "besu-genesis", fail_once)
-    run_scenario("besu", 1, scenario)
-
-
 @pytest.mark.parametrize(
     ("platform", "containers"),
     [
-        ("fabric", fabric_programs.CONTAINERS),
-        ("indy", indy_programs.CONTAINERS),
-        ("substrate", substrate_programs.CONTAINERS),
+        pytest.param("indy", indy_programs.CONTAINERS, id="indy"),
+        repeated("besu", besu_programs.CONTAINERS, id="besu"),
+        repeated("fabric", fabric_programs.CONTAINERS, id="fabric"),
+        repeated("substrate", substrate_programs.CONTAINERS, id="substrate"),
     ],
-    ids=["fabric", "indy", "substrate"],
 )
-def test_releases_that_precede_the_genesis_do_not_prove_it(monkeypatch, platform, containers) -> None:
+def test_an_empty_genesis_job_is_repeated_without_consent(monkeypatch, platform, containers) -> None:
     create_genesis = containers[f"{platform}-genesis"]
     failures = ["The connection to the server was refused"]
 

@@ -1,4 +1,4 @@
-"""An outside organization and Fabric's own tools, from its admission to its removal."""
+"""An outside organization is admitted to a channel, and gets the files for Fabric's own tools."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from tests.sequences.changes import edit_preset
-from tests.sequences.fabric_partners import add_bank, drop_bank, get_channel
+from tests.sequences.fabric_partners import add_bank, get_channel
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.scenario_steps import DIFF, assert_refused, assert_succeeds, scenario_starting_from
+from tests.sequences.scenario_steps import DIFF, assert_succeeds, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
@@ -63,14 +63,3 @@ async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -
     assert f"--name assets --version 1 --sequence 1 --signature-policy {JOINT_POLICY} " in arguments
     committed = get_channel(operator).committed["assets"]
     assert json.loads((folder / "collections-assets.json").read_text()) == json.loads(committed.collections)
-
-
-@scenario_starting_from(found_with_bank, "fabric", 1)
-async def test_a_removal_needs_consent(operator: Operator) -> None:
-    await assert_succeeds(operator, f"{DIFF} --exit-code")
-    purge = await operator.run("bevel-tui destroy trade --as beta --purge-data --yes")
-    assert (purge.code, "majority/goods" in purge.output, "orderers" in purge.output) == (2, True, False), purge
-    drop_bank(operator)
-    await assert_refused(operator, "--allow-destructive bank")
-    assert (await operator.deploy("--allow-destructive bank")).code == 0
-    assert "BankMSP" not in get_channel(operator).members

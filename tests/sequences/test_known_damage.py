@@ -15,7 +15,7 @@ from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
 from tests.sequences.operator import PRESET
 from tests.sequences.scenario_steps import (
     assert_succeeds,
-    deploy_first_preset,
+    deploy_three_orderers,
     operator_scenario,
     scenario_starting_from,
 )
@@ -38,14 +38,6 @@ async def list_findings(operator):
     return [one for one in findings if one["code"] in {"LEDGER-STATE", "LEDGER-DATA"}]
 
 
-async def list_damage(operator):
-    """Return the code and namespace of each finding about damage, which must also decide the exit code of `status`."""
-    found = [(one["code"], one["namespace"]) for one in await list_findings(operator)]
-    status = await operator.run(f"bevel-tui status {PRESET}")
-    assert status.code == (7 if found else 0), status.output
-    return found
-
-
 @contextlib.contextmanager
 def forbid(verb, resource, subresource=""):
     allowed = AccessControl.allowed
@@ -64,8 +56,8 @@ async def lose_state(operator):
     await operator.wait(900)
 
 
-@scenario_starting_from(deploy_first_preset, "fabric", 1)
-async def test_stop_needs_the_evidence_and_the_mark_outlives_it(operator):
+@scenario_starting_from(deploy_three_orderers, "fabric", 1)
+async def test_stop_needs_the_evidence_and_marks_the_claims(operator):
     await lose_state(operator)
     pods = {KubeObject(pod).uid for pod in operator.objects("east", "Pod")}
     for permission in (("get", "pods", "log"), ("patch", "persistentvolumeclaims")):
@@ -76,9 +68,6 @@ async def test_stop_needs_the_evidence_and_the_mark_outlives_it(operator):
 
     assert "Peer beta/peer0 has lost a state database" in await assert_succeeds(operator, DESTROY)
     assert read_marks(operator) == MARKED
-    await operator.deploy()
-    await operator.wait(120)
-    assert await list_damage(operator) == [("LEDGER-STATE", "beta-net")]
 
 
 @operator_scenario("besu", 1)

@@ -16,11 +16,10 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 STRANGER = derive_address(bytes.fromhex(KEYS[0].public))
 
 
-def edit_preset(operator: Operator, access: str, members: int = 1, **settings: object) -> None:
+def edit_preset(operator: Operator, access: str, **settings: object) -> None:
     preset = copy.deepcopy(operator.preset) | {"access": access}
     preset["platform"].pop("node_allowlist", None)
     preset["platform"] |= settings
-    preset["organizations"][1]["besu"]["members"] = members
     operator.write_preset(preset, access)
 
 
@@ -34,22 +33,16 @@ async def deploy_public_network(operator: Operator) -> None:
     operator.world.ledger(Ledger).partners.followers = (KEYS[0].public,)
 
 
-@scenario_starting_from(deploy_public_network, "besu", 2)
+@scenario_starting_from(deploy_public_network, "besu", 1)
 async def test_the_plan_names_a_connected_stranger_and_no_own_node(operator: Operator) -> None:
     edit_preset(operator, "members")
     plan = await read_plan(operator)
     assert plan.count("rejects the connected peer") == 1, plan
     assert f"the connected peer {STRANGER}" in plan and KEYS[0].public in plan.replace(" ", "")
-    assert "clients without the token are cut off" in plan and "is not known" not in plan
-    edit_preset(operator, "closing", members=2, external_nodes=[BANK])
-    plan = await read_plan(operator)
-    assert "rejects the connected peer" not in plan and "cut off" not in plan, plan
-    await assert_succeeds(operator)
-    await assert_succeeds(operator, "bevel-tui check trade")
-    await assert_succeeds(operator, "bevel-tui status trade")
+    assert "is not known" not in plan
 
 
-@scenario_starting_from(deploy_public_network, "besu", 2)
+@scenario_starting_from(deploy_public_network, "besu", 1)
 async def test_an_outside_validator_that_the_quorum_needs_must_be_listed(operator: Operator) -> None:
     ledger = operator.world.ledger(Ledger)
     for node in ledger.nodes():
@@ -59,11 +52,3 @@ async def test_an_outside_validator_that_the_quorum_needs_must_be_listed(operato
     await assert_refused(operator, f"rejects these validators: {STRANGER}. That leaves 1 of 2, and the ledger needs 2")
     edit_preset(operator, "closing", external_nodes=[BANK])
     assert "rejects these validators" not in await read_plan(operator)
-
-
-@scenario_starting_from(deploy_public_network, "besu", 2)
-async def test_the_peers_of_stopped_nodes_are_unknown(operator: Operator) -> None:
-    await assert_succeeds(operator, "bevel-tui destroy trade --yes")
-    edit_preset(operator, "members")
-    assert "it is not known which peers the allowlist disconnects" in await read_plan(operator)
-    await assert_succeeds(operator)

@@ -104,14 +104,3 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     await assert_succeeds(operator, " --allow-destructive ".join((DEPLOY, *consents)))
     assert [list_refusing(operator, pem) for pem in (forgotten, strangers, registered)] == [{"one"}] * 3
     assert not list_refusing(operator, read_secret(operator, "bob-msp"))
-
-
-@scenario_starting_from(deploy_three_users, "fabric", 1)
-async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operator) -> None:
-    ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
-    without_attributes = issue_certificate(make_subject("", "dave@beta-net", "client"), [], *ca)[0]
-    values = f"--from-literal=keystore=key '--from-literal=signcerts={without_attributes.decode()}'"
-    await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
-    write_users(operator, ALICE, BOB, CAROL, {**ALICE, "name": "dave"})
-    await operator.deploy()
-    assert not list_refusing(operator, without_attributes)

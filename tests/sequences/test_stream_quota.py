@@ -6,15 +6,15 @@ from aiohttp import web
 from bevel_tui.sandbox.apiserver.errors import bad_request
 from tests.sequences.backup_steps import assert_succeeds
 from tests.sequences.operator import PRESET
-from tests.sequences.scenario_steps import deploy_three_peers, scenario_starting_from
+from tests.sequences.scenario_steps import deploy_three_orderers, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-#: streams for four nodes
+#: streams for five nodes
 QUOTA = 3
 
 
-@scenario_starting_from(deploy_three_peers, "fabric", 1)
+@scenario_starting_from(deploy_three_orderers, "fabric", 1)
 async def test_status_asks_every_node_within_the_quota(operator):
     prepare = web.WebSocketResponse.prepare
     accepted = []
