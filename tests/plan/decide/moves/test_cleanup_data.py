@@ -5,6 +5,8 @@ Each test changes one thing after a move or a restore drill, because a wrong ans
 
 from __future__ import annotations
 
+import base64
+
 import pytest
 
 from bevel_tui.network.context_option import use_contexts
@@ -464,3 +466,22 @@ def test_a_listed_cluster_is_not_live_if_it_now_runs_another_ledger():
     model.install_namesake("east", "east")
     model.record_homes("east", east=Home("east"), west=Home("new", 1))
     assert map_live_contexts(model) == {"west": "new"}
+
+
+def test_a_replaced_validators_cluster_is_recognized_under_its_old_context():
+    model = after_move(volumes=False)
+    model.objects["spare"] = model.objects.pop("east")
+    model.cluster_by_context["east"] = "spare"
+    for context in ("east", "new"):
+        model.record_homes(context, east=Home("spare", 1), west=Home("new", 1))
+    assert list_last_copies(model) == [MEMBER_BLOCKS]
+
+
+@pytest.mark.parametrize(("name", "is_lost"), [("wallet", True), (MEMBER_KEYS, False)], ids=["unplanned", "planned"])
+def test_only_a_planned_secrets_certificate_may_have_been_renewed(name, is_lost):
+    model = after_move()
+    for context in ("old", "new"):
+        certificate = base64.b64encode(f"-----BEGIN CERTIFICATE-----{context}".encode()).decode()
+        model.add(context, make_object("Secret", "bank-bes", name, data={"certificate": certificate}))
+    loss = LastCopy("bank", "the keys in these Secrets of namespace bank-bes: wallet")
+    assert list_last_copies(model) == ([loss] if is_lost else [])

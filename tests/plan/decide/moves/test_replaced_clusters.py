@@ -17,7 +17,8 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteSearch
 from bevel_tui.plan.observed.stored_records import StoredHistory
 from bevel_tui.records.labels import RESTORED
-from tests.plan.decide.moves.editable_model import CLAIM, DENIED, make_object
+from bevel_tui.records.steps import Expected, ObjectRef
+from tests.plan.decide.moves.editable_model import CLAIM, DENIED, find_release, make_object
 from tests.plan.decide.moves.move_stages import (
     MEMBER,
     MEMBER_CLAIM,
@@ -409,3 +410,14 @@ def test_a_cluster_that_hides_its_identity_is_not_suspected_if_the_sources_conte
     model.hide_uid("third")
     model.failures["third", "ConfigMap"] = DENIED
     assert outline_move(plan_in(model, context)) == BLIND_ADOPTION._replace(identity=context)
+
+
+def test_a_release_that_renders_its_own_claim_has_started_if_its_organization_has_used_any_volume():
+    model = after_move()
+    model.uninstall("new")
+    model.add("new", make_object(CLAIM, "bank-bes", "other"))
+    model.change("new", CLAIM, MEMBER_CLAIM, metadata={"annotations": BACKUP_TIME})
+    proposal = plan_in(model)
+    node = find_release(proposal.plan.steps, "member-bank-1")
+    node = replace(node, expects=(*node.expects, Expected(ObjectRef("v1", CLAIM, "files", "bank-bes"))))
+    assert outline_move(replace(proposal, plan=replace(proposal.plan, steps=(node,)))) == FINISHED

@@ -353,3 +353,29 @@ def test_the_objects_that_a_gateway_leaves_behind_show_no_other_tool():
     proposal = plan_removal(deploy(PAIR))
     (node,) = select_steps(proposal, NODE)
     assert decide_removals.find_managing_tool(proposal.running, replace(node, origin="gateways"), ()) is None
+
+
+@pytest.mark.parametrize(
+    ("run", "is_deployed", "is_kept"),
+    [
+        ("stop", True, True),
+        ("stop", False, False),
+        ("purge", True, False),
+        ("rollback-that-keeps-data", True, True),
+        ("rollback", True, False),
+    ],
+)
+def test_a_gateway_whose_address_is_in_the_ledger_stays_as_long_as_that_ledger(run, is_deployed, is_kept):
+    proposal = plan_removal(deploy(PAIR), "beta", purge=run == "purge")
+    steps = [
+        replace(step, domain="192-0-2-1.sslip.io") if step.id == "west/dns" else step for step in proposal.plan.steps
+    ]
+    proposal = replace(proposal, plan=replace(proposal.plan, steps=tuple(steps)))
+    if not is_deployed:
+        proposal = replace(proposal, last=replace(proposal.last, record=None))
+    if run.startswith("rollback"):
+        inherited = [] if run == "rollback" else [NODE]
+        effects = decide_removals.list_for_rollback(proposal, select_steps(proposal, GATEWAY), inherited, ())
+    else:
+        effects = list_destroy_effects(proposal)
+    assert (GATEWAY not in list_granted(effects, "uninstall")) is is_kept

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.decide.removals.dropped_nodes import select_removed
 from bevel_tui.plan.decide.removals.last_copies import list_last_copies_in_deployment, list_last_copies_in_purge
 from tests.plan.decide.moves.editable_model import CLAIM, EditableModel, deploy
@@ -295,3 +296,12 @@ def test_a_node_that_responds_without_the_channel_has_none_of_its_blocks():
         if "east/alpha-net/orderer1" in getattr(question, "nodes", ()):
             proposal.running.answers[question] = {node: {} for node in readings}
     assert [effect.subject for effect in list_last_copies_in_purge(proposal)] == ["channel goods"]
+
+
+def test_a_recorded_node_that_the_preset_lacks_is_purged_too():
+    model = deploy_with(TRIO, beta=9, gamma=9)
+    model.delete("east", CLAIM)
+    effects = list_last_copies_in_purge(model.plan(seen_by(PAIR, ["beta"]), "destroy", purge=True))
+    assert [effect.result for effect in effects] == [
+        "gamma/member-gamma-1 and beta/member-beta-1 may have had the last copy of the ledger"
+    ]

@@ -13,8 +13,9 @@ from bevel_tui.plan.decide.removals.remaining_organizations import (
     list_unfinished_departures,
     warn_about_stopped_services,
 )
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.records.effects import Effect
-from tests.plan.decide.moves.editable_model import DENIED, EditableModel, deploy, shared_state
+from tests.plan.decide.moves.editable_model import DENIED, EditableModel, deploy, make_pod, shared_state
 from tests.plan.decide.removals.shrinking_networks import (
     FABRIC_ALONE,
     FABRIC_PAIR,
@@ -270,7 +271,9 @@ def test_partners_are_affected_if_the_consensus_stops(selected, purge, codes):
 
 
 def test_partners_are_not_affected_by_a_network_that_never_ran():
-    assert list_effects(EditableModel(JOINED)) == []
+    model = EditableModel(JOINED)
+    model.add("east", make_pod("alpha-bes", "unrelated"))
+    assert list_effects(model) == []
 
 
 def test_leaving_a_joined_chain_concerns_its_validators_and_its_operators():
@@ -356,3 +359,23 @@ def test_only_an_edit_of_a_network_with_channels_has_departures():
     assert list_risks(EditableModel(FABRIC_PAIR).plan()) == []
     assert list_risks(deploy(FABRIC_PAIR).plan()) == []
     assert list_risks(deploy(TRIO).plan(PAIR)) == []
+
+
+def test_the_ledger_may_show_that_an_interrupted_run_has_removed_the_organization():
+    model = deploy(FABRIC_PAIR)
+    model.uninstall("west")
+    proposal = model.plan(FABRIC_ALONE)
+    proposal.running.answers[LedgerMembers("pay", FABRIC_PAIR, proposal.plan)] = {"goods/Application": {"alphaMSP": ""}}
+    assert list_risks(proposal) == []
+
+
+def test_a_purge_relies_on_readable_organizations_even_if_their_nodes_are_silent():
+    model = deploy_voters()
+    report_heights(model)
+    assert list_effects(model, "gamma") == FRAGILE
+
+
+def test_recorded_validators_that_the_preset_lacks_stop_too():
+    preset = seen_by(spread("besu", validators(2), validators(2)), ["beta"])
+    proposal = deploy_voters().plan(preset, "destroy")
+    assert list_sentences(list_departure_effects(proposal)) == stop_ledger("beta and gamma", "alpha")
