@@ -56,7 +56,7 @@ NOT_TYPED = {
     "CHANGES-PENDING",  # its command is a plain deployment: tests/operations/deploy/absence runs it
     "FAB-NOT-APPROVED",  # its command is a deployment: tests/operations/deploy/chaincodes runs it
     "CHANGE-FAILED",  # tests/cli/test_rollback.py runs its rollback
-    "LEDGER-DIFFERS",  # tests/remedies/test_differing_nodes.py follows these two
+    "LEDGER-DIFFERS",  # tests/remedies/test_differing_nodes.py follows its remedy
     "LEDGER-DISAGREES",
     "PVC-DELETED",  # tests/sequences/test_deleted_claims.py pastes its rescue
     "LEDGER-DATA",  # tests/sequences/test_known_damage.py acknowledges the loss

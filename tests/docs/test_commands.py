@@ -58,7 +58,7 @@ NOT_HERE = {
     r"bevel-tui .*trade\.yaml --as ": "separate operators: tests/consortium follows the page, and carries bundles by hand",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
-        "minutes for all platforms: tests/cli/test_rehearsal.py tests `--sandbox`, "
+        "minutes for all platforms: tests/test_smoke.py tests `--sandbox`, "
         "and tests/sandbox/test_shipped_presets.py deploys every preset"
     ),
 }

@@ -74,7 +74,6 @@ APART = {
     "differ.test": (zone(GOOD), zone("*.east IN A 203.0.113.99\n")),
     "older.test": (zone(GOOD, serial=2), zone("", serial=1)),
 }
-STATIC_KNOT = "    zonefile-load: whole\n    journal-content: none\n"
 
 
 @dataclass

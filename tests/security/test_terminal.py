@@ -29,7 +29,6 @@ from tests.sample_events import CHECKS, build_failed_run, build_successful_run
 from tests.security.poisoned_events import FORBIDDEN, POISON, list_text_paths, poison_event
 from tests.views.hosts.sample_links import early_link
 
-SAFE = re.compile(r"[\x20-\x7e\xa0-\U0010ffff]*")
 #: what our own colours are, and nothing else
 OURS = re.compile(r"\x1b\[[0-9;]*m")
 

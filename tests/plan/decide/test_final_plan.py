@@ -28,7 +28,6 @@ from tests.platforms.fabric.partners import make_entry
 
 BESU = make_preset()
 WITH_CHAIN_ID = make_preset(("platform.chain_id", 7001))
-OTHER_CONSENSUS = ("platform.consensus", "ibft2")
 SLOWER = ("platform.block_period", 30)
 NEW_LEDGER = {"allowed": ("genesis",)}
 
