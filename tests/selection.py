@@ -8,6 +8,7 @@ default run never executes stops working unnoticed.
 from __future__ import annotations
 
 import os
+import sys
 import tomllib
 from collections.abc import Generator
 from itertools import chain
@@ -38,6 +39,12 @@ def _is_selected(item: pytest.Item) -> bool:
     return item.config.option.quick in (None, _is_quick(item))
 
 
+def _is_imported(function: object, name: str, module: object) -> bool:
+    """A decorator's result may name the decorator's module, so that module must also have the function."""
+    origin = sys.modules.get(function.__module__)
+    return origin is not module and getattr(origin, name, None) is function
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--quick", action="store_const", const=True, help="run only the tests in tests/quick_set.toml")
     parser.addoption("--no-quick", action="store_const", const=False, dest="quick", help="run all other tests")
@@ -54,7 +61,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 def pytest_pycollect_makeitem(collector: pytest.Collector, name: str, obj: object) -> Generator[None, object, object]:
     """Refuse a test function whose cases are all `repeated`. One that is imported has its default cases where it is defined."""
     cases = yield
-    is_own_function = isinstance(cases, list) and obj.__module__ == collector.module.__name__
+    is_own_function = isinstance(cases, list) and not _is_imported(obj, name, collector.module)
     if is_own_function and cases and all(case.get_closest_marker("repeated") for case in cases):
         raise collector.CollectError(
             f"{name} has only `repeated` cases. Run one of them by default, or delete the test."

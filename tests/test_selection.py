@@ -51,6 +51,9 @@ def test_a_function_without_a_default_case_is_refused(tmp_path) -> None:
     for name, first_case in (("table", "1"), ("whole", "repeated(1)")):
         marks = f"import pytest\nfrom tests.marks import repeated\n@pytest.mark.parametrize('n', [{first_case}, repeated(2)])"
         (tmp_path / f"test_{name}.py").write_text(f"{marks}\ndef test_{name}(n): pass\n")
+    (tmp_path / "test_decorated.py").write_text(
+        "import pytest\n@pytest.mark.repeated\ndef test_decorated(): pass\ntest_decorated.__module__ = 'tests.marks'\n"
+    )
     environ = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
     environ["PYTHONPATH"] += f"{os.pathsep}{ROOT}"
     command = [sys.executable, "-m", "pytest", "-q", "-p", "tests.selection", "--collect-only"]
@@ -58,4 +61,5 @@ def test_a_function_without_a_default_case_is_refused(tmp_path) -> None:
         command, cwd=tmp_path, env=environ, capture_output=True, text=True, check=False
     ).stdout.splitlines()
     assert lines[:3] == ["test_table.py::test_table[1]", "test_table.py::test_table[2]", ""]
-    assert "test_whole has only `repeated` cases. Run one of them by default, or delete the test." in lines
+    for name in ("whole", "decorated"):
+        assert f"test_{name} has only `repeated` cases. Run one of them by default, or delete the test." in lines
