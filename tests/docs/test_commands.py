@@ -1,4 +1,4 @@
-"""Run every command in the documentation, except those that `NOT_HERE` lists or that another test runs."""
+"""Run every command in the documentation, except those that another test runs or that have a reason in `why_not`."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-SECOND_NETWORK = r"bevel-tui deploy corda-two-clusters --source-ranges "
 #: command pattern -> why it is not run here
 NOT_HERE = {
-    SECOND_NETWORK: "its gateway ports are taken: test_a_shipped_preset_deploys_with_source_ranges has empty clusters",
+    r"bevel-tui deploy corda-two-clusters --source-ranges ": "needs empty clusters, because its gateway ports are taken",
     r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
     r"bevel-tui deploy .*--local": "clusters in containers: .ci/published-images runs it",
     r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "needs the network that --local creates",
@@ -71,6 +70,8 @@ CODES = {"bevel-tui setup --plain": {130}, "bevel-tui diagnose": {0, 7}}
 def why_not(command: Command) -> str | None:
     if command.mark.partition(",")[0] in RUN_ELSEWHERE:
         return f"block marked {command.mark}"
+    if command.mark.startswith("not run: "):
+        return command.mark
     if command.page.name == "recovery.md":
         return "needs a loss: tests/docs/test_runbook.py follows the main sections"
     if command.mark == "fabric":

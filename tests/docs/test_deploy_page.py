@@ -1,4 +1,4 @@
-"""Follow the steps of a first deployment as written, and compare each command's output with the page's sample."""
+"""The comparison of a page's sample with a command's output notices when they differ."""
 
 from __future__ import annotations
 
