@@ -44,7 +44,7 @@ sys.dont_write_bytecode = False
 os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 
 _folder_numbers = itertools.count()
-#: the tests of the clients, of the API server and of TLS, and one deployment of each ledger
+#: the tests of the clients, of the API server and of TLS, and a few whole deployments
 _WITH_REAL_CONNECTIONS = (
     "tests/clusters/",
     "tests/control_plane/",

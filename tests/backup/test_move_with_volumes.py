@@ -1,4 +1,4 @@
-"""A move on simulated clusters: when a copy of the volumes is outdated, and what a cleanup waits for."""
+"""What the cleanup after a move waits for, on simulated clusters."""
 
 from __future__ import annotations
 

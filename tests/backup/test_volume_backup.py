@@ -1,4 +1,4 @@
-"""Volumes in backups: copied from stopped nodes, encrypted on the way, and filled again in an empty cluster."""
+"""Volumes in backups: copied from stopped nodes, encrypted on the way, and checked before they are restored."""
 
 from __future__ import annotations
 

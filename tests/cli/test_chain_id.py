@@ -1,4 +1,4 @@
-"""A new chain gets a random ID, which every later command and every other operator agrees on."""
+"""The chain ID that `status` and `plan` assume, also with lost or earlier records."""
 
 from __future__ import annotations
 

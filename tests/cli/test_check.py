@@ -1,4 +1,4 @@
-"""`bevel-tui check` as its users run it, over a network that stands in a sandbox: from inside, broken, watched, killed."""
+"""`bevel-tui check` tests a healthy simulated network from this machine and from each cluster, and leaves no pod behind."""
 
 from __future__ import annotations
 

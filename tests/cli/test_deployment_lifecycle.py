@@ -1,4 +1,4 @@
-"""The main job as its users do it, over a sandbox kept up: deploy, look, deploy again, check, destroy; every exit code."""
+"""A deployment from the command line that runs out of time, or that Ctrl+C interrupts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What `plan --diff` and `status` say about drift, and how the preset's `ignore_drift` changes that."""
+"""`status` says where it cannot tell whether objects have drifted."""
 
 import pytest
 

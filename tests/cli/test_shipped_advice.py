@@ -1,4 +1,4 @@
-"""A shipped preset that no option can close is refused with commands that work when pasted."""
+"""The refusal of a shipped preset that source ranges can close advises them, and no open copy."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A deployment tests its links before anything is permanent, and a step that stalls names the link."""
+"""A deployment tests its links before anything is permanent, but does not wait for those to another operator."""
 
 from __future__ import annotations
 

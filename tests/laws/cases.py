@@ -13,7 +13,7 @@ from tests.platforms.fabric.partners import make_entry
 
 #: the gate or a rule refuses it, at least without consent
 REFUSED = "refused"
-#: only the clusters can tell that it must be refused; `test_deployments` has it
+#: only the clusters can tell that it must be refused, so the laws accept either verdict
 REFUSED_BY_CLUSTER = "refused by the cluster"
 #: it changes how a run works, or nothing that this network has; the releases stay as they are
 RUN_ONLY = "run only"
@@ -41,16 +41,14 @@ class Announced:
 
 @dataclass(frozen=True)
 class Case:
-    """`given` and `along` are further changes, for the running network and with the change. Without them, a case that
-    takes effect is part of the deployment in `test_deployments`, unless it is `apart`. One that `is_one_way` counts from
-    the moment that it is asked for, so the former preset is accepted but does not undo it."""
+    """`given` and `along` are further changes, for the running network and with the change. A case that `is_one_way`
+    counts from the moment that it is asked for, so the former preset is accepted but does not undo it."""
 
     path: str
     value: object
     fate: object
     given: tuple = ()
     along: tuple = ()
-    apart: bool = False
     is_one_way: bool = False
 
     def make_documents(self, base):
@@ -108,19 +106,19 @@ def list_pod_cases(path, mark, role_cpu):
     affinity = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": preference}]}
     return [
         Case(f"{path}.size", "production", TakesEffect("StatefulSet", "50Gi"), given=(("pods.size", "small"),)),
-        Case(f"{path}.resources.requests.cpu", role_cpu, TakesEffect("Pod", role_cpu), apart=mark == "all"),
+        Case(f"{path}.resources.requests.cpu", role_cpu, TakesEffect("Pod", role_cpu)),
         Case(f"{path}.resources.limits.memory", "4321Mi", TakesEffect("Pod", "4321Mi")),
         Case(f"{path}.sidecar_resources.limits.memory", "765Mi", TakesEffect("Pod", "765Mi")),
-        Case(f"{path}.volume", "61Gi", TakesEffect("StatefulSet", "61Gi"), apart=True),
-        Case(f"{path}.mirror", "mirror.example.test", TakesEffect("Pod", "mirror.example.test/"), apart=True),
-        Case(f"{path}.images", dict.fromkeys(IMAGES, "own.example.test/node"), TakesEffect("Pod", "own.example.test/node"), apart=True),
-        Case(f"{path}.pull_secret", f"pull-{mark}", TakesEffect("Pod", f"pull-{mark}"), apart=True),
+        Case(f"{path}.volume", "61Gi", TakesEffect("StatefulSet", "61Gi")),
+        Case(f"{path}.mirror", "mirror.example.test", TakesEffect("Pod", "mirror.example.test/")),
+        Case(f"{path}.images", dict.fromkeys(IMAGES, "own.example.test/node"), TakesEffect("Pod", "own.example.test/node")),
+        Case(f"{path}.pull_secret", f"pull-{mark}", TakesEffect("Pod", f"pull-{mark}")),
         Case(f"{path}.labels", {f"team-{mark}": "a"}, TakesEffect("Pod", f"team-{mark}")),
         Case(f"{path}.annotations", {f"note-{mark}": "a"}, TakesEffect("Pod", f"note-{mark}")),
-        Case(f"{path}.node_selector", {f"pool-{mark}": "a"}, TakesEffect("Pod", f"pool-{mark}"), apart=True),
-        Case(f"{path}.tolerations", [{"key": f"taint-{mark}"}], TakesEffect("Pod", f"taint-{mark}"), apart=mark == "all"),
-        Case(f"{path}.affinity", {"nodeAffinity": affinity}, TakesEffect("Pod", f"near-{mark}"), apart=mark == "all"),
-        Case(f"{path}.priority_class", "urgent", TakesEffect("Pod", "urgent"), apart=True),
+        Case(f"{path}.node_selector", {f"pool-{mark}": "a"}, TakesEffect("Pod", f"pool-{mark}")),
+        Case(f"{path}.tolerations", [{"key": f"taint-{mark}"}], TakesEffect("Pod", f"taint-{mark}")),
+        Case(f"{path}.affinity", {"nodeAffinity": affinity}, TakesEffect("Pod", f"near-{mark}")),
+        Case(f"{path}.priority_class", "urgent", TakesEffect("Pod", "urgent")),
     ]  # fmt: skip
 
 
@@ -141,11 +139,11 @@ SURROUNDINGS = [
     Case("clusters.0.existing_gateway.name", "portal", TakesEffect("HTTPRoute", "portal"), given=ATTACHED),
     Case("clusters.0.existing_gateway.address", "192.0.2.7", TakesEffect("Step", "192.0.2.7"), given=EXISTING),
     Case("clusters.0.public_ip", "192.0.2.7", RUN_ONLY),
-    Case("clusters.0.gateway_address", "192.0.2.7", TakesEffect("Service", "192.0.2.7"), apart=True),
+    Case("clusters.0.gateway_address", "192.0.2.7", TakesEffect("Service", "192.0.2.7")),
     Case("clusters.0.gateway_service", "NodePort", TakesEffect("Service", "30443"), given=FORWARDED),
     Case("clusters.0.gateway_node_ports", {"443": 32443}, TakesEffect("Service", "32443"), given=NODE_PORTS),
     Case("clusters.0.dns", "skip", RUN_ONLY),
-    Case("dns.mode", "external-dns", TakesEffect("Service", "external-dns"), apart=True),
+    Case("dns.mode", "external-dns", TakesEffect("Service", "external-dns")),
     Case("dns.resolvers", ["192.0.2.53"], RUN_ONLY),
     Case("dns.ttl", 60, RUN_ONLY),
     Case("dns.service", "nip.example.test", RUN_ONLY),
@@ -189,7 +187,7 @@ SHARED = [
     Case("gateway.type", "none", REFUSED, given=(("organizations.1.cluster", "east"), ("clusters.1", ...))),
     Case("clusters.1.name", "north", REFUSED, along=(("organizations.1.cluster", "north"),)),
     Case("clusters.0.domain", "new.example.test", REFUSED),
-    Case("clusters.0.provider", "aws", TakesEffect("Service", "internet-facing"), apart=True),
+    Case("clusters.0.provider", "aws", TakesEffect("Service", "internet-facing")),
     Case("clusters.0.storage.class", "fast", REFUSED_BY_CLUSTER),
     Case("clusters.0.storage.provisioner", "other.example.test", REFUSED, given=PROVISIONER),
     Case("clusters.0.storage.parameters", {"type": "ssd"}, REFUSED, given=PROVISIONER),
@@ -204,21 +202,21 @@ SHARED = [
     Case("organizations.1.state", "existing", REFUSED),
     Case("organizations.1.exposure", "open", REFUSED),
     Case("organizations.1.exposure", "closed", TakesEffect("Pod", "automountServiceAccountToken"), given=ALL_OPEN, is_one_way=True),
-    Case("exposure.source_ranges", ["0.0.0.0/1"], TakesEffect("Service", "0.0.0.0/1"), apart=True),
+    Case("exposure.source_ranges", ["0.0.0.0/1"], TakesEffect("Service", "0.0.0.0/1")),
     Case("registry.pull_secret", "second-login", TakesEffect("Pod", "second-login"), given=LOGIN),
     Case("vault", VAULT[0][1], REFUSED),
     Case("vault.address", "http://safe.example.test", TakesEffect("Release", "safe.example.test"), given=VAULT),
     Case("vault.token", {"env": "NEW"}, TakesEffect("Step", "NEW"), given=VAULT),
     Case("vault.secret_engine", "moved", REFUSED, given=VAULT),
     Case("vault.kubernetes_urls", {"west": "https://west.example.test"}, REFUSED, given=VAULT),
-    Case("placement.node_selector", {"pool": "ledgers"}, TakesEffect("Pod", "ledgers"), apart=True),
+    Case("placement.node_selector", {"pool": "ledgers"}, TakesEffect("Pod", "ledgers")),
     Case("placement.tolerations", [{"key": "reserved"}], TakesEffect("Pod", "reserved")),
     *list_pod_cases("pods", "all", "111m"),
     Case("pods.volume", "9Gi", REFUSED_BY_CLUSTER),
-    Case("pods.network_policy", False, TakesEffect("NetworkPolicy", "podSelector", is_gone=True), apart=True),
+    Case("pods.network_policy", False, TakesEffect("NetworkPolicy", "podSelector", is_gone=True)),
     Case("pods.client_namespaces", ["shop"], TakesEffect("NetworkPolicy", "shop")),
     Case("pods.allow_mesh", "istio-ambient", TakesEffect("NetworkPolicy", "169.254.7.127")),
-    Case("monitoring.labels", {"release": "watcher"}, TakesEffect("ServiceMonitor", "watcher"), apart=True),
+    Case("monitoring.labels", {"release": "watcher"}, TakesEffect("ServiceMonitor", "watcher")),
 ]  # fmt: skip
 
 ACCOUNT = (("platform.accounts", [{"address": f"0x{'a' * 40}"}]),)
@@ -229,18 +227,18 @@ PARTNER = (("platform.external_nodes", [AUDITOR]),)
 
 BESU_CASES = [
     Case("platform.genesis", make_file(), REFUSED, along=(*PARTNER, ("organizations.0.besu", {"members": 1}))),
-    Case("platform.external_nodes", [AUDITOR], TakesEffect("Release", "192.0.2.7"), apart=True, is_one_way=True),
+    Case("platform.external_nodes", [AUDITOR], TakesEffect("Release", "192.0.2.7"), is_one_way=True),
     Case("platform.external_nodes.0.name", "other", RUN_ONLY, given=PARTNER),
     Case("platform.external_nodes.0.enode", AUDITOR["enode"].replace(".7:", ".8:"), TakesEffect("Release", "192.0.2.8"), given=PARTNER),
-    Case("organizations.1.besu.archive_members", [1], TakesEffect("Pod", '"FOREST"'), apart=True),
-    Case("platform.version", "26.10.2", TakesEffect("Pod", "besu:26.10.2"), apart=True),
+    Case("organizations.1.besu.archive_members", [1], TakesEffect("Pod", '"FOREST"')),
+    Case("platform.version", "26.10.2", TakesEffect("Pod", "besu:26.10.2")),
     Case("platform.version", "24.1.0", TakesEffect("Pod", "besu:24.1.0"), given=(*ADOPTED, ("platform.version", "23.10.2"))),
     Case("platform.consensus", "ibft2", REFUSED),
     Case("platform.chain_id", 7, REFUSED),
-    Case("platform.block_period", 2, TakesEffect("Pod", "besu-rules-"), apart=True, is_one_way=True),
-    Case("platform.empty_block_period", 77, TakesEffect("Pod", "besu-rules-"), apart=True, is_one_way=True),
+    Case("platform.block_period", 2, TakesEffect("Pod", "besu-rules-"), is_one_way=True),
+    Case("platform.empty_block_period", 77, TakesEffect("Pod", "besu-rules-"), is_one_way=True),
     Case("platform.evm_version", "shanghai", REFUSED),
-    Case("platform.gas_limit", 30_000_000, TakesEffect("Pod", "GAS_LIMIT=30000000"), apart=True, is_one_way=True),
+    Case("platform.gas_limit", 30_000_000, TakesEffect("Pod", "GAS_LIMIT=30000000"), is_one_way=True),
     Case("platform.accounts", ACCOUNT[0][1], REFUSED),
     Case("platform.accounts.0.address", f"0x{'b' * 40}", REFUSED, given=ACCOUNT),
     Case("platform.accounts.0.ether", 5, REFUSED, given=ACCOUNT),
@@ -252,17 +250,17 @@ BESU_CASES = [
     Case("platform.account_password", ..., REFUSED, given=PASSWORD),
     Case("platform.account_password", {"env": "B"}, REFUSED, given=(*PASSWORD, *OPEN)),
     Case("platform.account_password", {"env": "B"}, REFUSED, given=PASSWORD),
-    Case("gateway.edition", "edge-stack", TakesEffect("Service", "edge-stack"), apart=True),
+    Case("gateway.edition", "edge-stack", TakesEffect("Service", "edge-stack")),
     Case("gateway.p2p_ports", "16010-16050", REFUSED),
     Case("gateway.p2p_ports", "15010-15020", RUN_ONLY),
     Case("clusters.0.existing_gateway.ingress_class", "inner", REFUSED, given=EXISTING),
-    Case("organizations.2", {"name": "insurer", "cluster": "west"}, TakesEffect("Pod", "member-insurer-1"), apart=True),
+    Case("organizations.2", {"name": "insurer", "cluster": "west"}, TakesEffect("Pod", "member-insurer-1")),
     Case("organizations.1.release_names", {"member-carrier-1": "node"}, REFUSED, given=ADOPTED),
     Case("organizations.1.release_ports", {"member-carrier-1": 15033}, REFUSED, given=ADOPTED),
     Case("organizations.1.subject", "O=Other,L=Paris,C=FR", RUN_ONLY),
     # the Jobs that vote stay in the plan; with the former preset, they have nothing to vote on
-    Case("organizations.0.besu.validators", 2, TakesEffect("Pod", "validator-2"), apart=True, is_one_way=True),
-    Case("organizations.1.besu.members", 2, TakesEffect("Pod", "member-carrier-2"), apart=True),
+    Case("organizations.0.besu.validators", 2, TakesEffect("Pod", "validator-2"), is_one_way=True),
+    Case("organizations.1.besu.members", 2, TakesEffect("Pod", "member-carrier-2")),
     Case("access", "members", TakesEffect("Pod", "rpc-token"), given=PUBLIC),
     Case("access", "members", TakesEffect("Pod", "peer-filter"), given=PUBLIC),
     Case("exposure.rpc", "token", TakesEffect("Pod", "rpc-token"), given=(*PUBLIC, ("exposure.rpc", "public"))),
@@ -299,25 +297,25 @@ WITH_BANK = (
 )
 
 FABRIC_CASES = [
-    Case(*WITH_BANK[0], TakesEffect("Release", "BankMSP"), along=WITH_BANK[1:], apart=True),
+    Case(*WITH_BANK[0], TakesEffect("Release", "BankMSP"), along=WITH_BANK[1:]),
     Case("platform.external_organizations.0.name", "lender", REFUSED, given=WITH_BANK, along=(("platform.channels.1.participants.2", "lender"),)),
     Case("platform.external_organizations.0.definition", make_entry("OtherMSP")["definition"], REFUSED, given=WITH_BANK),
     Case("platform.external_organizations.0.anchor_peer", "peer:7051", Announced("partner-unchanged"), given=WITH_BANK),
-    Case("platform.version", "2.5.16", TakesEffect("Pod", "fabric-peer:2.5.16"), apart=True),
+    Case("platform.version", "2.5.16", TakesEffect("Pod", "fabric-peer:2.5.16")),
     Case("platform.version", "2.5.16", REFUSED, given=(*ADOPTED, ("platform.version", "2.5.4"))),
     Case("platform.state_database", "leveldb", REFUSED),
     Case("platform.service_names", "full", REFUSED),
-    Case("platform.channels.1", {"name": "bills"}, TakesEffect("Release", "bills"), apart=True),
+    Case("platform.channels.1", {"name": "bills"}, TakesEffect("Release", "bills")),
     Case("platform.channels.1.name", "notes", Announced("channel-unmanaged"), given=TWO_CHANNELS),
     Case("platform.channels.1.participants", ["supplychain", "carrier"], TakesEffect("Release", '"channel": "bills"'), given=OWN_CHANNEL),
     Case("platform.channels.0.creator", "carrier", RUN_ONLY),
-    Case("platform.channels.0.batch.timeout", "750ms", TakesEffect("Release", "750ms"), apart=True),
-    Case("platform.channels.0.batch.max_messages", 4321, TakesEffect("Release", "4321"), apart=True),
-    Case("platform.channels.0.batch.preferred_kib", 2000, TakesEffect("Release", "2048000"), apart=True),
-    Case("platform.chaincodes.1", {**CHAINCODE, "name": "tokens"}, TakesEffect("Pod", "cc-tokens"), apart=True),
-    Case(f"{CODE}.name", "tokens", TakesEffect("Pod", "cc-tokens"), apart=True),
-    Case(f"{CODE}.version", "2", TakesEffect("Pod", "assets_2"), apart=True),
-    Case(f"{CODE}.versioned_server", True, TakesEffect("Pod", "cc-assets--1"), apart=True),
+    Case("platform.channels.0.batch.timeout", "750ms", TakesEffect("Release", "750ms")),
+    Case("platform.channels.0.batch.max_messages", 4321, TakesEffect("Release", "4321")),
+    Case("platform.channels.0.batch.preferred_kib", 2000, TakesEffect("Release", "2048000")),
+    Case("platform.chaincodes.1", {**CHAINCODE, "name": "tokens"}, TakesEffect("Pod", "cc-tokens")),
+    Case(f"{CODE}.name", "tokens", TakesEffect("Pod", "cc-tokens")),
+    Case(f"{CODE}.version", "2", TakesEffect("Pod", "assets_2")),
+    Case(f"{CODE}.versioned_server", True, TakesEffect("Pod", "cc-assets--1")),
     Case(f"{CODE}.sequence", 2, RUN_ONLY),
     Case(f"{CODE}.sequence", 2, REFUSED, given=((f"{CODE}.sequence", 3),)),
     Case(f"{CODE}.channel", "bills", TakesEffect("Release", '"channel": {"name": "bills"}'), given=TWO_CHANNELS),
@@ -337,8 +335,8 @@ FABRIC_CASES = [
     Case(f"{CODE}.registry", "two.example.test", TakesEffect("Pod", "two.example.test"), given=SOURCE),
     Case(f"{CODE}.external.image", "example.test/assets:2", TakesEffect("Pod", "assets:2")),
     Case(f"{CODE}.external.address", "two.example.test:9999", REFUSED, given=((f"{CODE}.external", {"address": "one.example.test:9999"}),)),
-    Case(f"{CODE}.endorsement", POLICY, TakesEffect("Release", "carrierMSP.peer"), apart=True),
-    Case(f"{CODE}.collections", COLLECTION[0][1], TakesEffect("ConfigMap", "prices"), apart=True),
+    Case(f"{CODE}.endorsement", POLICY, TakesEffect("Release", "carrierMSP.peer")),
+    Case(f"{CODE}.collections", COLLECTION[0][1], TakesEffect("ConfigMap", "prices")),
     Case(f"{PRICES}.name", "costs", REFUSED, given=COLLECTION),
     Case(f"{PRICES}.organizations", ["carrier"], TakesEffect("ConfigMap", "supplychainMSP.member", is_gone=True), given=COLLECTION),
     Case(f"{PRICES}.required_peers", 1, TakesEffect("ConfigMap", r'requiredPeerCount\": 1'), given=COLLECTION),
@@ -352,16 +350,16 @@ FABRIC_CASES = [
     Case("gateway.edition", "edge-stack", RUN_ONLY),
     Case("gateway.p2p_ports", "16010-16050", RUN_ONLY),
     Case("clusters.0.existing_gateway.ingress_class", "inner", TakesEffect("Ingress", "inner"), given=EXISTING),
-    Case("organizations.2", {"name": "insurer", "cluster": "west"}, TakesEffect("Pod", "insurer-net"), apart=True),
+    Case("organizations.2", {"name": "insurer", "cluster": "west"}, TakesEffect("Pod", "insurer-net")),
     Case("organizations.1.release_names", {"peer0": "node"}, REFUSED, given=ADOPTED),
     Case("organizations.1.release_ports", {"peer0": 15033}, RUN_ONLY, given=ADOPTED),
     Case("organizations.1.subject", "O=Other,L=Paris,C=FR", REFUSED),
     Case("organizations.1.subject", "O=Carrier,L=51.50/-0.13/London,C=GB", RUN_ONLY),
-    Case("organizations.0.fabric.orderers", 3, TakesEffect("Pod", "orderer3"), apart=True),
-    Case("organizations.1.fabric.orderers", 1, TakesEffect("Pod", "orderer-carrier-1"), apart=True),
-    Case("organizations.1.fabric.peers", 2, TakesEffect("Pod", "peer1"), apart=True),
+    Case("organizations.0.fabric.orderers", 3, TakesEffect("Pod", "orderer3")),
+    Case("organizations.1.fabric.orderers", 1, TakesEffect("Pod", "orderer-carrier-1")),
+    Case("organizations.1.fabric.peers", 2, TakesEffect("Pod", "peer1")),
     Case("organizations.1.fabric.cli", True, TakesEffect("Pod", "peer0-cli")),
-    Case("organizations.1.fabric.console", True, TakesEffect("Pod", "fabric-console"), apart=True),
+    Case("organizations.1.fabric.console", True, TakesEffect("Pod", "fabric-console")),
     Case("organizations.1.fabric.users.1", {"name": "robert"}, TakesEffect("Release", "robert")),
     Case("organizations.1.fabric.users.1", {"name": "robert"}, REFUSED, given=ADOPTED),
     Case("organizations.1.fabric", ..., REFUSED),
@@ -370,7 +368,7 @@ FABRIC_CASES = [
     Case("organizations.1.fabric.users.0.name", "alicia", REFUSED),
     Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED),
     Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED, given=ADOPTED),
-    Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, TakesEffect("Pod", "fabric-ca-admin"), apart=True),
+    Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, TakesEffect("Pod", "fabric-ca-admin")),
     Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, REFUSED, given=OPEN),
     Case("access", "members", TakesEffect("Ingress", "/metrics", is_gone=True), given=PUBLIC),
     Case("exposure.rpc", "none", REFUSED),
@@ -378,11 +376,11 @@ FABRIC_CASES = [
     Case("vault.auth_delegator", "existing", TakesEffect("ClusterRoleBinding", "auth-delegator", is_gone=True), given=VAULT),
     Case("vault.ca", {"file": "ca.pem"}, TakesEffect("Pod", "vault-ca"), given=VAULT),
     Case("pods.database_resources.limits.memory", "2345Mi", TakesEffect("Pod", "2345Mi")),
-    Case("pods.database_volume", "33Gi", TakesEffect("StatefulSet", "33Gi"), apart=True),
+    Case("pods.database_volume", "33Gi", TakesEffect("StatefulSet", "33Gi")),
     Case("pods.disruption_budget", False, TakesEffect("PodDisruptionBudget", "selector", is_gone=True), given=(("organizations.0.fabric.orderers", 3),)),
     *list_pod_cases("pods.roles.peer", "role", "222m"),
     Case("pods.roles.peer.database_resources.requests.cpu", "333m", TakesEffect("Pod", "333m")),
-    Case("pods.roles.peer.database_volume", "33Gi", TakesEffect("StatefulSet", "33Gi"), apart=True),
+    Case("pods.roles.peer.database_volume", "33Gi", TakesEffect("StatefulSet", "33Gi")),
     Case("pods.roles.peer.env", {"CORE_CHAINCODE_EXECUTETIMEOUT": "90s"}, TakesEffect("Pod", "EXECUTETIMEOUT")),
     Case(f"{CODE}.env", {"ASSETS_MODE": "fast"}, TakesEffect("Pod", "ASSETS_MODE")),
     Case("pods.roles.peer.values", {"peer": {"logLevel": "debug"}}, TakesEffect("Release", '"debug"')),

@@ -1,4 +1,4 @@
-"""Nodes that start from older volumes fail as real ones do, and both the diagnosis and the explorer's judge notice."""
+"""Orderers that start from older volumes catch up if every quorum needs the surviving one."""
 
 import contextlib
 

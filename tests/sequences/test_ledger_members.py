@@ -1,4 +1,4 @@
-"""`plan --diff` and `deploy` ask the ledger for its members, and recognize the network's nodes by their keys."""
+"""`plan --diff` and `deploy` ask Besu for its validators, and recognize the network's nodes by their keys."""
 
 from __future__ import annotations
 

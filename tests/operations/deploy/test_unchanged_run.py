@@ -1,4 +1,4 @@
-"""A deployment without changes reads the clusters and queries the nodes once, with or without a preview."""
+"""A deployment does not rely on what it has read before a prompt."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""With one operator, no upgrade fails a write, however it ends."""
+"""With one operator, a chaincode's upgrade and its rollback fail no write."""
 
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE, preview

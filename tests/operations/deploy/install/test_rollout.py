@@ -1,4 +1,4 @@
-"""A change that has broken one node reaches no other, and an image that cannot be pulled stops none."""
+"""A change that has broken one node reaches no other."""
 
 import asyncio
 

@@ -1,4 +1,4 @@
-"""An upgrade never writes another value to a field in `ignore_drift`, or to a claim that was grown by hand."""
+"""An upgrade never shrinks a claim that was grown by hand."""
 
 from bevel_tui.platforms.common.volumes import get_size
 from bevel_tui.records.steps import ObjectRef

@@ -1,4 +1,4 @@
-"""What two networks share in a simulated cluster survives their simultaneous deployment, and the removal of either."""
+"""What two networks share in a simulated cluster survives the removal of one."""
 
 from __future__ import annotations
 
