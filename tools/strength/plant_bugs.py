@@ -112,6 +112,8 @@ def _try_bug(config: pytest.Config, bug: Bug, functions: Sequence[FunctionType],
 def pytest_runtestloop(session: pytest.Session) -> bool:
     from tests.sequences.saved_states import import_product  # the tests are not on the path when plugins load
 
+    if session.testsfailed:
+        raise session.Interrupted("Some tests could not be collected, so their bugs would seem to survive.")
     config, store = session.config, load_store()
     measured = [(item, store.tests[item.nodeid]) for item in session.items if item.nodeid in store.tests]
     tests = [(item, test.seconds, test.hits) for item, test in sorted(measured, key=lambda pair: pair[1].seconds)]
