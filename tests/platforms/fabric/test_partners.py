@@ -266,3 +266,27 @@ def test_expired_roots_only_prevent_an_admission():
     refuse_expired_partners(admitting, expiry - 1)
     refuse_expired_partners(with_ledger(admitting, "a b Bank"), expiry + 1)
     refuse_expired_partners(record_deployment(wanted).after(wanted), expiry + 1)
+
+
+def test_retiring_a_channel_needs_consent_while_a_partner_is_in_it():
+    shared = record_deployment(network("a b bank", side="a b bank"))
+    assert list_refusals(shared, network("a b bank")) == [("member-stays", "stays/bank")]
+    own = record_deployment(network("a b bank", side="a b"))
+    assert list_refusals(own, network("a b bank")) == []
+
+
+def test_a_partner_that_was_removed_by_hand_is_reported_and_gets_no_new_admission():
+    wanted = network("a b bank")
+    admitted = record_deployment(wanted)
+    removed = with_ledger(admitted, "a b")
+    assert [effect.code for effect in list_effects(removed, wanted)] == ["partner-differs"]
+    assert list(list_effects(with_ledger(admitted, "a b Bank"), wanted)) == []
+    assert list_updates(removed, wanted) == list_updates(admitted, wanted)
+
+
+def test_a_minority_can_only_commit_a_chaincode_if_the_channels_policies_allow_it():
+    state = record_deployment(network("a b bank"))
+    wanted = network("a b bank", chaincodes=assets(1, organizations=["b"]))
+    assert list_refusals(with_ledger(state, "a b Bank"), wanted) == [("too-few-approvers", "contract/assets")]
+    policies = {"LifecycleEndorsement": "OR('bMSP.peer')", "Endorsement": "ANY Endorsement"}
+    assert list_refusals(with_ledger(state, "a b Bank", policies=policies), wanted) == []
